@@ -9,31 +9,28 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Batch is a verified CertBatch: one member's signature over the Merkle root of
-// tx ids, a vote for each of them (section 1, Votes). Immutable; safe for
-// concurrent use.
+// Batch is a verified CertBatch: one validator's signature over the Merkle root of several tx ids, which is a vote for
+// each of them (section 1, Votes). Immutable; safe for concurrent use.
 type Batch struct {
 	committee *Committee
 	signer    int
 	ids       []ID
 	signature [ed25519.SignatureSize]byte
-	tree      weakCache[tree] // what certificates are made from: it takes twice the room of the ids
+	tree      weakCache[tree] // for building certificates; twice the size of ids
 }
 
-// BatchDigest is what a member signs for a batch of count tx ids with a Merkle
-// root.
+// BatchDigest returns the digest that a validator signs for a batch of count tx ids with the given Merkle root, in
+// ordinary accounts.
 func BatchDigest(committeeID common.Hash, key ed25519.PublicKey, count int, root common.Hash) common.Hash {
 	var n [4]byte
 	binary.BigEndian.PutUint32(n[:], uint32(count))
 	return H(tagBatch, committeeID[:], key, n[:], root[:])
 }
 
-// BatchRoot sorts ids in place and returns the root of a batch over them, where money is in ordinary accounts; see
-// [Committee.BatchRoot]. It fails if there are none, too many, or doubles.
+// BatchRoot is [Committee.BatchRoot] for a network with ordinary accounts.
 func BatchRoot(ids []ID) (common.Hash, error) { return accountTraits.merkle.batchRoot(ids) }
 
-// BatchRoot sorts ids in place and returns the root of a batch of the committee's over them. It fails if there are none,
-// too many, or doubles.
+// BatchRoot sorts ids in place and returns their Merkle root. It fails if ids is empty, too long or has duplicates.
 func (c *Committee) BatchRoot(ids []ID) (common.Hash, error) { return c.traits.merkle.batchRoot(ids) }
 
 func (h *merkleHasher) batchRoot(ids []ID) (common.Hash, error) {
@@ -44,8 +41,7 @@ func (h *merkleHasher) batchRoot(ids []ID) (common.Hash, error) {
 	return h.tree(ids).root(), nil
 }
 
-// NewBatch builds a CertBatch from sorted ids and the member's signature over
-// [BatchDigest], and verifies it.
+// NewBatch builds and verifies a CertBatch from sorted ids and the validator's signature of [BatchDigest].
 func NewBatch(c *Committee, signer int, ids []ID, signature []byte) (*Batch, error) {
 	if len(signature) != ed25519.SignatureSize {
 		return nil, invalid("batch signature has %d bytes: must have %d", len(signature), ed25519.SignatureSize)
@@ -53,7 +49,7 @@ func NewBatch(c *Committee, signer int, ids []ID, signature []byte) (*Batch, err
 	return verifyBatch(c, uint64(signer), append([]ID(nil), ids...), [ed25519.SignatureSize]byte(signature), nil)
 }
 
-// SignBatch signs a member's votes for payments with its key.
+// SignBatch signs a validator's votes for the given payments.
 func SignBatch(c *Committee, signer int, ids []ID, key ed25519.PrivateKey) (*Batch, error) {
 	if _, err := c.signer(uint64(signer)); err != nil {
 		return nil, err
@@ -73,7 +69,7 @@ func SignBatch(c *Committee, signer int, ids []ID, key ed25519.PrivateKey) (*Bat
 	return &Batch{committee: c, signer: signer, ids: ids, signature: signature}, nil
 }
 
-// SignRoot signs the root of a batch of so many votes with a member's key.
+// SignRoot signs the Merkle root of a batch of count votes with a validator's vote key.
 func (c *Committee) SignRoot(key ed25519.PrivateKey, count int, root common.Hash) ([ed25519.SignatureSize]byte, error) {
 	return c.scheme.signVote(key, c.scheme.voteDigest(c, key.Public().(ed25519.PublicKey), count, root))
 }
@@ -127,13 +123,13 @@ func checkBatchIDs(ids []ID) error {
 	return nil
 }
 
-// CommitteeID names the committee whose member voted.
+// CommitteeID returns the id of the signer's committee.
 func (b *Batch) CommitteeID() common.Hash { return b.committee.ID() }
 
-// Signer is the member's index.
+// Signer returns the validator's signer index.
 func (b *Batch) Signer() int { return b.signer }
 
-// IDs are the tx ids voted for, strictly ascending. Do not modify.
+// IDs returns the tx ids of the votes, strictly ascending. Do not modify.
 func (b *Batch) IDs() []ID { return b.ids }
 
 // Encode returns the canonical bytes.
@@ -144,7 +140,6 @@ func (b *Batch) Encode() []byte {
 	return appendString(appendHashes(out, b.ids), b.signature[:])
 }
 
-// merkle returns the batch's tree.
 func (b *Batch) merkle() tree {
 	return *b.tree.get(func() *tree {
 		t := b.committee.traits.merkle.tree(b.ids)
@@ -159,5 +154,4 @@ func (b *Batch) Certificate(i int) *Certificate {
 	}}
 }
 
-// indexOf returns the place of id in the batch.
 func (b *Batch) indexOf(id ID) (int, bool) { return slices.BinarySearchFunc(b.ids, id, ID.Cmp) }

@@ -7,30 +7,27 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// BoardLimits bound what a Board holds of things that anybody can make for
-// free. What is promised or certified is never evicted before it is final.
+// BoardLimits bounds the evidence on a Board that anybody can create for free. A promised or certified payment is never
+// evicted before it is final.
 type BoardLimits struct {
-	// Open is the number of payments held without a QC and without a promise of
-	// this peer. The oldest goes first.
+	// Open limits the payments that are neither certified nor promised by this peer. The oldest is evicted first.
 	Open int
-	// PerSlot is the number of such payments for one slot: more are a payer's
-	// equivocation, of which two are proof.
+	// PerSlot limits such payments for one slot. More than one is an equivocation by the payer, and two suffice to
+	// prove it.
 	PerSlot int
-	// Settled is the number of finished payments kept for questions about them.
+	// Settled limits the final payments that are kept to answer queries.
 	Settled int
-	// StrayVotes is the number of votes held per member for payments that have
-	// not arrived yet.
+	// StrayVotes limits, for each validator, the votes for payments that have not arrived yet.
 	StrayVotes int
-	// PayerEvidence is the number of payers' convictions held, which cost their
-	// makers nothing.
+	// PayerEvidence limits the proofs of equivocation by payers, which cost nothing to create.
 	PayerEvidence int
-	// MemberEvidence is the number of convictions held of each member, of which one
-	// is enough: neither payers nor other members take their place.
+	// MemberEvidence limits the proofs of equivocation by each validator. One is enough, and evidence against payers or
+	// other validators never displaces it.
 	MemberEvidence int
 }
 
-// DefaultBoardLimits are those of a small committee. A payment takes about 1.2 KB with the
-// votes of four members, and 40 bytes for each further one.
+// DefaultBoardLimits returns limits that suit a small committee. A payment takes about 1.2 KB with four votes, and 40
+// bytes for each further vote.
 func DefaultBoardLimits() BoardLimits {
 	return BoardLimits{
 		Open: 65_536, PerSlot: 8, Settled: 65_536, StrayVotes: 8 * MaxBatch,
@@ -38,10 +35,9 @@ func DefaultBoardLimits() BoardLimits {
 	}
 }
 
-// Board is the verified evidence that one peer holds: payments, votes, QCs,
-// heads and what the chain did. Every role derives QCs and stages from it, in
-// this one place. It is not safe for concurrent use: it has one owner. What a call
-// costs does not grow with what the Board holds, except where a method says so.
+// Board stores the verified evidence of one peer: payments, votes, QCs, heads and chain outcomes. Every role derives
+// QCs and stages from it. It is not safe for concurrent use. The cost of a call does not depend on the Board's size,
+// unless the method says so.
 type Board struct {
 	rules  *Rules
 	limits BoardLimits
@@ -49,12 +45,12 @@ type Board struct {
 	records  map[ID]*record
 	lanes    map[common.Hash]*laneRecords
 	accounts map[common.Address]*accountRecords
-	digests  [Buckets]common.Hash // by the first byte of the lane id, of payments that are not final
+	digests  [Buckets]common.Hash // of payments that are not final, by the first byte of the lane id
 
 	strays   map[strayKey][]vote
 	strayLog map[signerKey]*strayLog
 
-	changes recordList // all, by last change
+	changes recordList // all records, by last change
 	version uint64
 	open    recordList // evictable, the oldest first
 	kept    recordList // promised or certified, and not final
@@ -62,25 +58,25 @@ type Board struct {
 
 	heads    map[signerKey]*Head
 	evidence map[common.Hash]*Evidence
-	payers   int               // convictions of payers in evidence
-	members  map[signerKey]int // convictions of members
+	payers   int               // proofs against payers
+	members  map[signerKey]int // proofs against each validator
 
-	evicted     []Gone      // since TakeGone
-	ownEvidence []*Evidence // since TakeProven
+	evicted     []Gone      // since the last TakeGone
+	ownEvidence []*Evidence // since the last TakeProven
 
 	chain   chainRecords
 	paths   pathCache
 	dropped Dropped
 
 	logging bool
-	log     []byte // since TakeLog
+	log     []byte // since the last TakeLog
 }
 
-// Dropped counts what the limits made a Board refuse or evict since it was made.
+// Dropped counts the items that a Board has refused or evicted because of its limits.
 type Dropped struct {
-	Payments uint64 // evicted or refused without a QC
+	Payments uint64 // payments without a QC
 	Votes    uint64 // stray votes
-	Settled  uint64 // finished payments
+	Settled  uint64 // final payments
 }
 
 // NewBoard returns an empty Board.
@@ -104,17 +100,17 @@ func NewBoard(rules *Rules, limits BoardLimits) *Board {
 	}
 }
 
-// Rules are the rules of the Board's network.
+// Rules returns the rules of the Board's network.
 func (b *Board) Rules() *Rules { return b.rules }
 
-// AddTx stores a payment. It returns [ErrKnown] if it is held, [ErrBusy] if the
-// limits leave no room.
+// AddTx stores a payment. It returns [ErrKnown] if the payment is already stored, and [ErrBusy] if the limits leave no
+// room.
 func (b *Board) AddTx(tx *Tx) error {
 	_, err := b.addTx(tx, false)
 	return err
 }
 
-// addTx stores a payment. One that is certified, by its own QC or by a successor's, is never refused.
+// addTx stores a payment. It never refuses one that is certified by its own QC or by a successor's.
 func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	if rec, ok := b.records[tx.id]; ok {
 		return rec, ErrKnown
@@ -124,8 +120,8 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 		b.dropped.Payments++
 		return nil, ErrBusy
 	}
-	committee, _ := b.rules.Committee(tx.env.CommitteeID) // a payment of another is not taken
-	lane := b.lane(tx)                                    // only now: making room can forget a lane
+	committee, _ := b.rules.Committee(tx.env.CommitteeID) // a verified payment has a known committee
+	lane := b.lane(tx)                                    // after makeRoom, which can drop the lane
 	rec := &record{tx: tx, committee: committee, lane: lane}
 	b.records[tx.id] = rec
 	slot := lane.ensureSlot(tx.env.Seq)
@@ -180,7 +176,7 @@ func (b *Board) makeRoom(tx *Tx) bool {
 	return true
 }
 
-// age is the list of a record by age.
+// ageList returns the byAge list that a record belongs in.
 func (b *Board) ageList(rec *record) *recordList {
 	switch {
 	case rec.final:
@@ -192,7 +188,7 @@ func (b *Board) ageList(rec *record) *recordList {
 	}
 }
 
-// protect makes a change after which a record may be protected.
+// protect applies a change that may protect a record, and moves the record to the right list.
 func (b *Board) protect(rec *record, change func()) {
 	before := b.ageList(rec)
 	change()
@@ -202,7 +198,6 @@ func (b *Board) protect(rec *record, change func()) {
 	}
 }
 
-// remove forgets a payment.
 func (b *Board) remove(rec *record) {
 	tx := rec.tx
 	b.evicted = append(b.evicted, b.evictionRecord(rec))
@@ -229,7 +224,7 @@ func (b *Board) remove(rec *record) {
 		if slot.use == nil {
 			lane.holes--
 		} else if tx.env.Seq+1 < lane.nonce {
-			slot.use = nil // nobody asks about it any more
+			slot.use = nil // no payment refers to this outcome any more
 		}
 	}
 	lane.dropIfEmpty(tx.env.Seq)
@@ -238,7 +233,7 @@ func (b *Board) remove(rec *record) {
 	b.forgetLane(lane)
 }
 
-// forgetLane drops a lane without payments.
+// forgetLane drops a lane if it has no payments.
 func (b *Board) forgetLane(lane *laneRecords) {
 	for _, slot := range lane.slots {
 		if len(slot.records) > 0 {
@@ -263,7 +258,7 @@ func (b *Board) lane(tx *Tx) *laneRecords {
 	return lane
 }
 
-// bump gives a record the newest version.
+// markChanged gives a record the newest version.
 func (b *Board) markChanged(rec *record) {
 	b.version++
 	if rec.version != 0 {
@@ -277,7 +272,7 @@ func (b *Board) markChanged(rec *record) {
 	b.changes.push(rec)
 }
 
-// Pin protects a payment that this peer has promised, and stores it if needed.
+// Pin protects a payment that this peer has promised from eviction, and stores it if necessary.
 func (b *Board) Pin(tx *Tx) {
 	rec, _ := b.addTx(tx, true)
 	b.pin(rec)
@@ -290,7 +285,7 @@ func (b *Board) pin(rec *record) {
 	}
 }
 
-// MarkQueued notes that this peer handed the payment to its node.
+// MarkQueued records that this peer has submitted the payment to its chain node.
 func (b *Board) MarkQueued(id ID) {
 	if rec, ok := b.records[id]; ok && !rec.queued {
 		rec.queued = true
@@ -298,9 +293,8 @@ func (b *Board) MarkQueued(id ID) {
 	}
 }
 
-// NoteReject notes what a member answered over an authenticated stream. It is a
-// claim, not evidence: only refusals for good by so many members that no quorum
-// is left make a payment REJECTED.
+// NoteReject records a refusal that a validator sent over an authenticated stream. A refusal is not evidence: a payment
+// becomes REJECTED only if permanent refusals leave no quorum.
 func (b *Board) NoteReject(id ID, signer int, r Reject) {
 	rec, ok := b.records[id]
 	if !ok {
@@ -324,7 +318,7 @@ func (b *Board) Tx(id ID) (*Tx, bool) {
 	return rec.tx, true
 }
 
-// Rejects returns the members' refusals of a payment, by signer. Do not modify.
+// Rejects returns the validators' refusals of a payment, by signer index. Do not modify.
 func (b *Board) Rejects(id ID) map[int]Reject {
 	if rec, ok := b.records[id]; ok {
 		return rec.rejects
@@ -332,12 +326,11 @@ func (b *Board) Rejects(id ID) map[int]Reject {
 	return nil
 }
 
-// Version is the number of the last change. It rises with each.
+// Version returns the number of the last change. It increases with every change.
 func (b *Board) Version() uint64 { return b.version }
 
-// Since returns up to max payments that changed after a version, the earliest
-// change first, and the version up to which the answer is complete. It costs as much as
-// there are such changes.
+// Since returns up to max payments that changed after a version, the earliest change first, and the version up to which
+// the result is complete. Its cost is linear in the number of such changes.
 func (b *Board) Since(version uint64, max int) (ids []ID, upTo uint64) {
 	rec, n := b.changedAfter(version)
 	if n == 0 {
@@ -361,7 +354,7 @@ func (b *Board) changedAfter(version uint64) (first *record, n int) {
 	return first, n
 }
 
-// LaneFrom returns the payments of a lane at slots from seq on, by slot.
+// LaneFrom returns up to max payments of a lane from slot seq on, ordered by slot.
 func (b *Board) LaneFrom(laneID common.Hash, seq uint64, max int) []ID {
 	lane, ok := b.lanes[laneID]
 	if !ok {
@@ -380,8 +373,8 @@ func (b *Board) LaneFrom(laneID common.Hash, seq uint64, max int) []ID {
 	return ids
 }
 
-// Account returns the newest payments from or to an account, the latest change
-// first. It costs as much as the account has payments.
+// Account returns up to max payments from or to an account, the latest change first. Its cost is linear in the
+// account's payments.
 func (b *Board) Account(account common.Address, max int) []ID {
 	a := b.accounts[account]
 	if a == nil {
@@ -409,8 +402,8 @@ func (b *Board) Newest(max int) []ID {
 	return ids
 }
 
-// Live calls visit with every payment that no finalized block has decided, the oldest
-// first, until it wants no more.
+// Live calls visit for every payment whose slot no finalized block has used, until visit returns false. Promised and
+// certified payments come first, and each group starts with its oldest.
 func (b *Board) Live(visit func(Item) bool) {
 	more := true
 	for _, list := range []*recordList{&b.kept, &b.open} {
@@ -424,12 +417,12 @@ func (b *Board) Live(visit func(Item) bool) {
 // Buckets is the number of digests that anti-entropy compares (section 3).
 const Buckets = 256
 
-// Digests returns, per first byte of the lane id, a sum of the payments there that no
-// finalized block has decided, and of their QCs. Two peers whose digests agree hold the
-// same ones, unless payers have gone out of their way to hide their own payments.
+// Digests returns a checksum for each bucket, where a payment's bucket is the first byte of its lane id. It covers the
+// payments that are not final, and whether they have a QC. Peers with equal digests have the same payments, unless a
+// payer has crafted payments that cancel out.
 func (b *Board) Digests() [Buckets]common.Hash { return b.digests }
 
-// toggleDigest adds a payment to its bucket's digest as it stands, or takes it out.
+// toggleDigest adds a payment in its current state to its bucket's digest, or removes it.
 func (b *Board) toggleDigest(rec *record) {
 	d := &b.digests[rec.tx.lane[0]]
 	for i, x := range rec.tx.id {
@@ -440,7 +433,7 @@ func (b *Board) toggleDigest(rec *record) {
 	}
 }
 
-// toggleProof does the same for the QC alone.
+// toggleProof does the same for only the payment's QC.
 func (b *Board) toggleProof(rec *record) {
 	d := &b.digests[rec.tx.lane[0]]
 	for i, x := range rec.tx.id[16:] {
@@ -448,8 +441,8 @@ func (b *Board) toggleProof(rec *record) {
 	}
 }
 
-// Bucket returns the payments whose lane id starts with a byte and that no finalized block
-// has decided, by id. It costs as much as there are undecided payments.
+// Bucket returns the sorted ids of the payments in a bucket that are not final. Its cost is linear in all payments that
+// are not final.
 func (b *Board) Bucket(bucket byte) []ID {
 	var ids []ID
 	b.Live(func(i Item) bool {
@@ -462,11 +455,11 @@ func (b *Board) Bucket(bucket byte) []ID {
 	return ids
 }
 
-// Full reports whether a further finished payment takes the place of another one.
+// Full reports whether another final payment would evict one.
 func (b *Board) Full() bool { return b.settled.len >= b.limits.Settled }
 
-// Len is the number of payments held.
+// Len returns the number of stored payments.
 func (b *Board) Len() int { return len(b.records) }
 
-// Dropped returns what the limits cost.
+// Dropped returns the counts of refused and evicted items.
 func (b *Board) Dropped() Dropped { return b.dropped }

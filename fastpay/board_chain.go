@@ -9,35 +9,35 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// ChainView is one step of the chain as a peer's node sees it.
+// ChainView is one update from a peer's chain node.
 type ChainView struct {
 	Latest    Block
 	Finalized Block
-	Outcomes  []tx76.Outcome // of the blocks that are new, in order
-	// Reverted is the number of the first block that is no longer part of the
-	// chain, 0 if none is. Outcomes replace what stood from there on.
+	Outcomes  []tx76.Outcome // of the new blocks, in order
+	// Reverted is the number of the first block that a reorg has removed, or 0. Outcomes replace the outcomes from that
+	// block on.
 	Reverted uint64
 }
 
-// chainRecords are what a Board knows of the chain beside the lanes themselves.
+// chainRecords holds a Board's chain state, other than the state of individual lanes.
 type chainRecords struct {
 	latest    Block
 	finalized Block
-	// since is the block that was final when this run first saw the chain: it is told what the
-	// blocks after that one used. following is false until then; finalized is of an earlier run.
+	// since is the block that was finalized at this run's first chain update. The Board receives the outcomes of all
+	// later blocks. Until that update, following is false and finalized comes from an earlier run.
 	since     uint64
 	following bool
-	// recent are the slots that blocks have used which are not final yet, by block.
+	// recent are the slots used by blocks that are not final yet, ordered by block.
 	recent []recentUse
-	// loose are outcomes in blocks that are not final yet of lanes without payments here:
-	// one that comes now was not watched when the block came.
+	// unmatched are outcomes in non-final blocks for lanes without stored payments. They are kept for a payment that
+	// arrives after its block.
 	unmatched map[common.Hash][]tx76.Outcome
-	// asking are lanes with a question for the node, or that had one: see [Board.Questions].
+	// toQuery are the lanes that may have to be read from the node: see [Board.Questions].
 	toQuery map[*laneRecords]struct{}
-	// due are the undecided payments by valid_before, as far as that lies ahead.
+	// expiring are the payments that are neither final nor expired, by valid_before.
 	expiring map[uint64]*recordList
-	block    *Block // of the last use that was noted
-	// updates counts the changes to what is known of the chain.
+	block    *Block // of the most recently recorded slotUse
+	// updates counts the changes to the chain state.
 	updates uint64
 }
 
@@ -45,15 +45,14 @@ func newChainRecords() chainRecords {
 	return chainRecords{unmatched: make(map[common.Hash][]tx76.Outcome), toQuery: make(map[*laneRecords]struct{}), expiring: make(map[uint64]*recordList)}
 }
 
-// landing is a slot that a block has used.
+// recentUse is a slot that a non-final block has used.
 type recentUse struct {
 	block uint64
 	lane  *laneRecords
 	seq   uint64
 }
 
-// ApplyChain stores what the chain did. Heights of finalized blocks never go
-// back.
+// ApplyChain applies an update from the chain node. The finalized height never decreases.
 func (b *Board) ApplyChain(v ChainView) {
 	if v.Reverted > 0 {
 		b.revert(v.Reverted)
@@ -73,16 +72,16 @@ func (b *Board) ApplyChain(v ChainView) {
 	b.queryExpired()
 }
 
-// missed notes that a block has used a lane, and that it is not known what for.
+// markMissed records that a block has used a lane with an unknown outcome.
 func (b *Board) markMissed(lane *laneRecords, number uint64) {
 	lane.missed = max(lane.missed, number)
 	b.chain.toQuery[lane] = struct{}{}
 }
 
-// unread reports whether the node has yet to say what became of the lane.
+// unread reports whether the lane's state has yet to be read from the node.
 func (l *laneRecords) unread() bool { return l.readAt == (Block{}) || l.readAt.Number < l.missed }
 
-// revert forgets what used slots in blocks from number on.
+// revert drops the outcomes of the blocks from number on.
 func (b *Board) revert(number uint64) {
 	b.dropUnmatched(func(o *tx76.Outcome) bool { return o.BlockNumber >= number })
 	recent := b.chain.recent
@@ -99,7 +98,6 @@ func (b *Board) revert(number uint64) {
 	b.chain.recent = recent
 }
 
-// dropLoose forgets some outcomes of lanes without payments.
 func (b *Board) dropUnmatched(drop func(*tx76.Outcome) bool) {
 	for id, outcomes := range b.chain.unmatched {
 		left := slices.DeleteFunc(outcomes, func(o tx76.Outcome) bool { return drop(&o) })
@@ -111,7 +109,7 @@ func (b *Board) dropUnmatched(drop func(*tx76.Outcome) bool) {
 	}
 }
 
-// countHoles counts them anew, which is needed only where a block was replaced.
+// countHoles recounts the lane's holes, which is necessary only after a reorg.
 func (l *laneRecords) countHoles() {
 	l.holes = 0
 	for _, s := range l.slots {
@@ -121,9 +119,9 @@ func (l *laneRecords) countHoles() {
 	}
 }
 
-// NoteOutcome stores what the chain made of one slot, for as long as payments of its lane
-// are held or its block may be replaced. One that is partial is asked for if payments of its lane are
-// held, which they were not when it was read.
+// NoteOutcome stores the chain's outcome for one slot. It is kept while the Board has payments of its lane, or while
+// its block is not final. A partial outcome was read before the Board had payments of the lane; if it has some now, the
+// lane is queried again.
 func (b *Board) NoteOutcome(o tx76.Outcome) {
 	l, ok := b.rules.LaneOf(o.Sender, o.NonceKey)
 	if !ok {
@@ -147,7 +145,6 @@ func (b *Board) NoteOutcome(o tx76.Outcome) {
 	b.recordUse(lane, o.Nonce, b.newUse(&o, lane.at(o.Nonce)))
 }
 
-// land notes what used a slot.
 func (b *Board) recordUse(lane *laneRecords, seq uint64, u *slotUse) {
 	b.chain.updates++
 	b.raiseNonce(lane, seq+1)
@@ -168,7 +165,7 @@ func (b *Board) recordUse(lane *laneRecords, seq uint64, u *slotUse) {
 	}
 }
 
-// note keeps recent uses in the order of their blocks, in which they nearly always come.
+// addRecent keeps recent uses sorted by block. They nearly always arrive in that order.
 func (b *Board) addRecent(l recentUse) {
 	recent := append(b.chain.recent, l)
 	for i := len(recent) - 1; i > 0 && recent[i-1].block > l.block; i-- {
@@ -177,7 +174,6 @@ func (b *Board) addRecent(l recentUse) {
 	b.chain.recent = recent
 }
 
-// raise moves a lane's nonce up.
 func (b *Board) raiseNonce(lane *laneRecords, nonce uint64) {
 	if nonce <= lane.nonce {
 		return
@@ -203,9 +199,8 @@ func (b *Board) markSlotChanged(lane *laneRecords, k uint64) {
 	}
 }
 
-// settle lists payments that a finalized block has decided, and evicts the
-// oldest of them beyond the limit. A lane's last executed slot stays: the next
-// payment stands on it.
+// finalize marks the payments whose slots a finalized block has used, and evicts the oldest final payments beyond the
+// limit. It keeps each lane's last executed payment, because the next one depends on it.
 func (b *Board) finalize() {
 	recent, n := b.chain.recent, 0
 	for n < len(recent) && recent[n].block <= b.chain.finalized.Number {
@@ -228,8 +223,8 @@ func (b *Board) finalize() {
 	}
 }
 
-// finish lists the payments of a slot that a finalized block has used. What used a slot
-// below it without a payment is asked for no more.
+// finalizeSlot marks the payments of a slot as final. It drops the outcome of the previous slot if that has no
+// payments.
 func (b *Board) finalizeSlot(lane *laneRecords, seq uint64) {
 	for _, rec := range lane.at(seq) {
 		b.finalizeRecord(rec)
@@ -263,7 +258,7 @@ func (b *Board) finalizeRecord(rec *record) {
 	b.markChanged(rec)
 }
 
-// arrive fits a payment that is new into what the chain has done by now.
+// reconcile updates the lane's chain state for a newly stored payment. used is the outcome of its slot, if known.
 func (b *Board) reconcile(rec *record, used *slotUse) {
 	lane, expiry := rec.lane, rec.tx.env.ValidBefore
 	lane.hasExpired = lane.hasExpired || lane.expired(rec.tx)
@@ -294,19 +289,18 @@ func (b *Board) reconcile(rec *record, used *slotUse) {
 	due.push(rec)
 }
 
-// undue takes a payment off the list of those that will expire.
 func (b *Board) removeExpiring(rec *record) {
 	expiry := rec.tx.env.ValidBefore
 	due := b.chain.expiring[expiry]
 	if due == nil || due.first != rec && rec.links[byExpiry].prev == nil {
-		return // its time has come
+		return // it has already expired
 	}
 	if due.remove(rec); due.len == 0 {
 		delete(b.chain.expiring, expiry)
 	}
 }
 
-// expire has the lanes asked about whose payments' time has come.
+// queryExpired schedules a query for each lane with a payment whose valid_before has passed.
 func (b *Board) queryExpired() {
 	for expiry, due := range b.chain.expiring {
 		if expiry > b.chain.finalized.Time {
@@ -321,8 +315,7 @@ func (b *Board) queryExpired() {
 	}
 }
 
-// LaneQuestion is a lane whose nonce must be read before its payments' stages
-// are known for sure.
+// LaneQuestion is a lane whose nonce must be read from the chain before the stages of its payments are certain.
 type LaneQuestion struct {
 	Lane     Lane
 	NonceKey uint256.Int
@@ -330,11 +323,12 @@ type LaneQuestion struct {
 	Balance bool
 }
 
-// Questions returns up to max lanes that have payments but were never read at
-// the node, or whose payments' expiry has passed since: first those with payments
-// that are promised or certified, then those that were read the longest ago. Answer
-// with [Board.NoteNonce] and with [Board.NoteOutcome] for the missing slots, in a vault also with
-// [Board.NoteHolding]. It costs as much as there are such lanes.
+// Questions returns up to max lanes to read from the chain node: lanes that were never read, or that have payments
+// which expired since the last read. Lanes with promised or certified payments come first, then those that were read
+// longest ago.
+//
+// Answer with [Board.NoteNonce], then with [Board.NoteOutcome] for the missing slots, and with [Board.NoteHolding] if
+// Balance is set. The cost is linear in the number of such lanes.
 func (b *Board) Questions(max int) []LaneQuestion {
 	type question struct {
 		lane *laneRecords
@@ -342,7 +336,7 @@ func (b *Board) Questions(max int) []LaneQuestion {
 	}
 	var open []question
 	if !b.chain.following {
-		return nil // what the blocks until then use nobody would tell
+		return nil // the outcomes of blocks between the answer and the first update would be lost
 	}
 	for lane := range b.chain.toQuery {
 		if rec := b.unresolved(lane); rec != nil {
@@ -369,21 +363,21 @@ func (b *Board) Questions(max int) []LaneQuestion {
 	return out
 }
 
-// Holds reports whether there are payments of the lane with that nonce key.
+// Holds reports whether the Board has payments of the lane with the given owner and nonce key.
 func (b *Board) Holds(l tx76.Lane) bool {
 	lane, ours := b.rules.LaneOf(l.Owner, l.NonceKey)
 	return ours && b.lanes[lane.ID()] != nil
 }
 
-// Asks reports whether there is a question about a payment's lane: what the chain made of the
-// payment may be known only once it has an answer.
+// Asks reports whether a payment's lane has an open question. The payment's outcome may be unknown until it is
+// answered.
 func (b *Board) Asks(id ID) bool {
 	rec := b.records[id]
 	return rec != nil && b.unresolved(rec.lane) != nil
 }
 
-// asks returns a payment of the lane whose fate is open, or nil: one that is
-// promised or certified if there is any, of the lowest slot.
+// unresolved returns a payment of the lane whose outcome must be read from the node, or nil. It prefers promised or
+// certified payments, then the lowest slot.
 func (b *Board) unresolved(lane *laneRecords) *record {
 	first, _ := lane.find(lane.nonce)
 	if lane.holes > 0 {
@@ -410,9 +404,8 @@ func (b *Board) unresolved(lane *laneRecords) *record {
 	return found
 }
 
-// NoteNonce stores a lane's nonce as read at a finalized block, and returns the
-// slots below it that hold payments but no outcome yet. The lane is asked about again if blocks
-// after that one may have used it unnoticed.
+// NoteNonce stores a lane's nonce as read at a finalized block, and returns the lower slots that have payments but no
+// outcome yet. The lane is queried again if later blocks may have used it unnoticed.
 func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	lane := b.lanes[l.ID()]
 	if lane == nil {
@@ -434,11 +427,11 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 			}
 		}
 	}
-	// What the reading tells is news of payments that were never asked about, and of those
-	// whose time has passed.
+	// The read changes the payments of a lane that was never read before, and payments that have expired since the last
+	// read.
 	first, _ := lane.find(lane.nonce)
 	lane.hasExpired = false
-	var lowest *record // of the certified payments that have just expired
+	var lowest *record // the lowest certified payment that has just expired
 	for _, s := range lane.slots[first:] {
 		for _, rec := range s.records {
 			lane.hasExpired = lane.hasExpired || lane.expired(rec.tx)
@@ -456,13 +449,13 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	return missing
 }
 
-// Latest is the newest block seen.
+// Latest returns the newest known block.
 func (b *Board) Latest() Block { return b.chain.latest }
 
-// Finalized is the newest finalized block seen.
+// Finalized returns the newest known finalized block.
 func (b *Board) Finalized() Block { return b.chain.finalized }
 
-// Outcome returns what the chain made of the slot of a payment.
+// Outcome returns the chain's outcome for a payment's slot.
 func (b *Board) Outcome(id ID) (tx76.Outcome, bool) {
 	rec, ok := b.records[id]
 	if !ok {
@@ -475,8 +468,8 @@ func (b *Board) Outcome(id ID) (tx76.Outcome, bool) {
 	return u.outcome(rec.lane, rec.committee, rec.tx.env.Seq), true
 }
 
-// Final reports whether no later block changes the payment's stage: a finalized block
-// has used its slot, or its time has passed with the slot unused.
+// Final reports whether no later block can change the payment's stage: a finalized block has used its slot, or it has
+// expired with the slot unused.
 func (b *Board) Final(id ID) bool {
 	rec, ok := b.records[id]
 	if !ok {
@@ -488,8 +481,8 @@ func (b *Board) Final(id ID) bool {
 	return rec.lane.expired(rec.tx)
 }
 
-// Unread reports whether the node has yet to say what became of the payment's slot: its
-// lane was never read, or the slot is used and what used it is not known.
+// Unread reports whether the state of the payment's slot has yet to be read from the node: its lane was never read, or
+// the slot is used and the outcome is unknown.
 func (b *Board) Unread(id ID) bool {
 	rec, ok := b.records[id]
 	if !ok {
@@ -498,7 +491,7 @@ func (b *Board) Unread(id ID) bool {
 	return rec.use() == nil && (rec.lane.unread() || rec.tx.env.Seq < rec.lane.nonce)
 }
 
-// Stage derives how far a payment has come (section 6).
+// Stage derives a payment's stage from the evidence (section 6).
 func (b *Board) Stage(id ID) Stage {
 	rec, ok := b.records[id]
 	if !ok {
@@ -528,7 +521,7 @@ func (b *Board) stage(rec *record) Stage {
 	return StageUnknown
 }
 
-// stageOf is the stage of a payment whose slot is used.
+// stageOf returns the stage of a payment whose slot is used.
 func (b *Board) stageOf(tx *Tx, u *slotUse) Stage {
 	switch b.evidenceOf(tx, u).Cause {
 	case CauseSettled:
@@ -544,8 +537,8 @@ func (b *Board) stageOf(tx *Tx, u *slotUse) Stage {
 	return StageConflicted
 }
 
-// Settles reports whether a slot's outcome is the payment's full effect: status
-// 1 and exactly its Transfer and TransferWithMemo (section 4.7).
+// Settles reports whether an outcome is the payment's full effect: status 1, with exactly its Transfer and
+// TransferWithMemo events (section 4.7).
 func Settles(tx *Tx, o *tx76.Outcome) bool {
 	if !o.Success || len(o.Transfers) != 1 || o.Plain != 1 {
 		return false
@@ -554,7 +547,7 @@ func Settles(tx *Tx, o *tx76.Outcome) bool {
 	return t != nil && t.Memo == tx.id && t.To == tx.env.Recipient && t.Amount.Eq(&tx.env.Amount)
 }
 
-// refused reports whether members refused for good so that no quorum is left.
+// refused reports whether permanent refusals leave no quorum.
 func (b *Board) refused(rec *record) bool {
 	if len(rec.rejects) == 0 {
 		return false
@@ -569,8 +562,7 @@ func (b *Board) refused(rec *record) bool {
 	return left < c.Quorum()
 }
 
-// generationOf returns the generation of the payment that holds an executed
-// position, if its FastPayTx is known.
+// generationOf returns the generation of the payment at an executed position, if that payment is stored.
 func (b *Board) generationOf(position, lane common.Hash, seq uint64) (uint64, bool) {
 	rec, ok := b.records[position]
 	if !ok || rec.tx.lane != lane || rec.tx.env.Seq != seq {

@@ -82,7 +82,7 @@ func (c *closure) visit(id ID) bool {
 	for i := len(path) - 1; i >= 0; i-- {
 		rec := path[i]
 		if _, seen := c.done[rec.tx.id]; seen && ok {
-			ok = c.done[rec.tx.id] // a credit depended on it
+			ok = c.done[rec.tx.id] // it was already visited as a dependency of a credit
 			continue
 		}
 		c.done[rec.tx.id] = ok
@@ -161,7 +161,7 @@ func (c *closure) addCredits(rec *record, cited []ID) bool {
 	return true
 }
 
-// citationState says what a cited payment means for the settlement of a payment.
+// citationState classifies a cited payment for settlement.
 type citationState uint8
 
 const (
@@ -194,9 +194,9 @@ func (r *record) credits(other *record) bool {
 // slotUsed reports whether a block has used the payment's slot, even if the outcome has not been read yet.
 func (r *record) slotUsed() bool { return r.tx.env.Seq < r.lane.nonce || r.use() != nil }
 
-// citations returns the payments that rec cites. For the lowest pending payment of a lane it adds the lane's debts: what
-// executed predecessors cite. Those were covered by the balance, but rec may have been certified while they were pending, and
-// may need the same credits.
+// citations returns the payments that rec cites. For the lowest pending payment of a lane it adds the citations carried
+// over from executed predecessors. The balance covered those predecessors, but rec may have been certified while they
+// were pending, and may need the same credits.
 func (b *Board) citations(rec *record, lowest bool) []ID {
 	lane, env := rec.lane, &rec.tx.env
 	if !lowest || len(lane.carried) == 0 {
@@ -215,14 +215,15 @@ func (b *Board) citations(rec *record, lowest bool) []ID {
 	return append(cited, env.Parents...)
 }
 
-// binds reports whether validators may have counted a debt's credit for a payment: credits count along one generation.
+// appliesTo reports whether validators may have counted the carried credit for a payment. Credits count within one
+// generation.
 func (d carriedCitation) appliesTo(rec *record) bool {
 	by, env := &d.by.tx.env, &rec.tx.env
 	return by.Seq < env.Seq && by.Restart == env.Restart && by.CommitteeID == env.CommitteeID
 }
 
-// indebt records the citations of a payment as debts of its lane, once it is both certified and executed. No certified payment
-// depends on any other record of a used slot, and a payer can create those at will.
+// carryCitations carries a payment's citations over to its lane, once the payment is both certified and executed. Other
+// payments of a used slot are ignored: no certified payment depends on them, and a payer can create any number of them.
 func (b *Board) carryCitations(rec *record) {
 	if !rec.certified || rec.use() == nil {
 		return
@@ -234,8 +235,8 @@ func (b *Board) carryCitations(rec *record) {
 	}
 }
 
-// pendingBelow returns the payment that rec names as prev, if it is one that the
-// chain has not executed: not a lane's genesis, a restart, or an executed slot.
+// pendingBelow returns rec's predecessor, and reports whether that is a payment that the chain has not executed. The
+// genesis, a restart and a used slot are not pending.
 func (b *Board) pendingBelow(rec *record) (ID, bool) {
 	env := &rec.tx.env
 	if env.Seq == 0 || opensGeneration(rec.tx) {
@@ -244,8 +245,8 @@ func (b *Board) pendingBelow(rec *record) (ID, bool) {
 	return env.Prev, rec.lane.use(env.Seq-1) == nil && env.Seq-1 >= rec.lane.nonce
 }
 
-// dead reports whether a payment has expired unexecuted, or stands on one in its
-// lane that has: a decision counts it 0 (section 4.3), so nothing waits for it.
+// dead reports whether a payment or one of its pending predecessors has expired unexecuted. Decisions count such a
+// credit as 0 (section 4.3), so no payment waits for it.
 func (b *Board) dead(id ID) bool {
 	for {
 		rec, ok := b.records[id]
@@ -263,23 +264,23 @@ func (b *Board) dead(id ID) bool {
 	}
 }
 
-// Lack is what a peer has to ask for before it knows all that a payment stands on.
+// Lack lists the evidence that a peer must fetch before it knows all dependencies of a payment.
 type Lack struct {
-	// Lanes are those of which payments are missing, by id, with the first slot to ask for.
+	// Lanes maps the id of each lane with missing payments to the first slot to fetch.
 	Lanes map[common.Hash]uint64
-	IDs   []ID // payments that others cite
-	// Unread is set if the node has to say first which slots of a lane are used, or what its account holds.
+	IDs   []ID // payments that are missing, or whose QC is
+	// Unread is set if a lane's nonce or balance must first be read from the chain node.
 	Unread bool
 }
 
-// None reports whether there is nothing to ask for.
+// None reports whether nothing is missing.
 func (l Lack) None() bool { return !l.Unread && len(l.Lanes)+len(l.IDs) == 0 }
 
-// maxLack bounds the payments that a search for missing ones goes through.
+// maxLack bounds the payments that Lack visits.
 const maxLack = 256
 
-// Lack returns what is not known of what a payment stands on: the parts that make
-// [Board.PendingClosure] or [Board.CoveredClosure] report false.
+// Lack returns the missing dependencies of a payment: the parts that make [Board.PendingClosure] or
+// [Board.CoveredClosure] report false.
 func (b *Board) Lack(id ID) Lack {
 	lack := Lack{Lanes: make(map[common.Hash]uint64)}
 	todo, seen := []ID{id}, make(map[ID]bool)
@@ -327,8 +328,8 @@ func (b *Board) Lack(id ID) Lack {
 	return lack
 }
 
-// FirstMissing returns the lowest slot of a lane, from one on up to another, of which no
-// payment is held; the last if there is one in each: it is not the one that somebody needs.
+// FirstMissing returns the lowest slot of a lane between from and last for which no payment is stored. If every slot
+// has one, it returns last, because the stored payment there is not the one that is needed.
 func (b *Board) FirstMissing(lane common.Hash, from, last uint64) uint64 {
 	if l, ok := b.lanes[lane]; ok {
 		return l.firstMissing(from, last)
@@ -347,17 +348,17 @@ func (l *laneRecords) firstMissing(from, last uint64) uint64 {
 	return min(from, last)
 }
 
-// Unfunded reports whether a payment of a closure names one that came to nothing: as its
-// parent, whose money it counts on, or before it in its lane, whose payer may have moved the
-// money away. The closure has left those out, since nothing waits for them; who trusts a
-// payment before the chain has executed it cannot.
+// Unfunded reports whether a payment of a closure has a parent or predecessor that failed or expired. A failed parent
+// brings no money, and a failed predecessor suggests that the payer has moved the money away. Closures omit such
+// payments because settlement does not wait for them, but a payee that accepts a payment before it executes must check
+// for them.
 func (b *Board) Unfunded(order []*Tx) bool {
 	return slices.ContainsFunc(order, func(tx *Tx) bool {
 		return b.failed(tx.env.Prev) || slices.ContainsFunc(tx.env.Parents, b.failed)
 	})
 }
 
-// nothing reports whether a known payment has come to nothing, or can only.
+// failed reports whether a stored payment has failed or expired, or is certain to.
 func (b *Board) failed(id ID) bool {
 	rec, ok := b.records[id]
 	if !ok {
@@ -369,17 +370,17 @@ func (b *Board) failed(id ID) bool {
 	return b.stage(rec).BadEnd()
 }
 
-// Ready reports whether a payment waits for no other: its predecessor and the
-// parents that still can be are executed.
+// Ready reports whether a payment waits for no other: its predecessor has executed, and so has every parent that still
+// can.
 func (b *Board) Ready(id ID) bool {
 	order, complete := b.PendingClosure(id)
 	return complete && len(order) == 1
 }
 
-// ByNonce returns what of a closure may be handed to a chain that keeps no order of submission, in
-// the same order (section 4.7): the payments that need the money of no other that is pending, and stand
-// on such alone. Within a lane nonces keep the order. order is what [Board.PendingClosureBut] returned;
-// what that left out because it is known was handed over before.
+// ByNonce returns the payments of a closure that can be submitted to a chain that does not execute in order of
+// submission (section 4.7). Nonces order the payments within a lane, so these are the payments that need no pending
+// credit and have no predecessor that does. order is the result of [Board.PendingClosureBut], whose omitted payments
+// must have been submitted already. The result keeps that order.
 func (b *Board) ByNonce(order []*Tx) []*Tx {
 	waiting := make(map[ID]bool)
 	var out []*Tx
@@ -403,11 +404,10 @@ func (b *Board) awaitsCredit(rec *record) bool {
 	})
 }
 
-// AtHome returns what a member may hand over of a closure whose lanes are sub-block
-// lanes, in the same order (section 4.7): the payments of its own lanes that stand on
-// nothing else in the closure than on each other. The member's node executes them in
-// that order. The others go through other nodes, and which sub-block a block has
-// first is nobody's promise: what stands on one of them waits for its receipt.
+// AtHome returns the payments of a closure in sub-block lanes that a validator can submit, in the same order (section
+// 4.7). These are the payments of its home lanes whose dependencies in the closure are all in the result too; its node
+// executes them in order. Other payments go through other nodes, and the order of sub-blocks is not guaranteed, so a
+// payment that depends on one of them must wait for its receipt.
 func AtHome(order []*Tx, c *Committee, member int) []*Tx {
 	pending, ours := make(map[ID]bool), make(map[ID]bool)
 	var out []*Tx
@@ -428,9 +428,8 @@ func AtHome(order []*Tx, c *Committee, member int) []*Tx {
 	return out
 }
 
-// Depth returns how many payments of a closure have to execute one upon the other
-// before its last one, and when the first of all of them expires, in seconds of chain
-// time. order is what [Board.PendingClosure] returned, and not empty.
+// Depth returns the length of the longest chain of dependencies before the last payment of a closure, and the chain
+// time at which the first payment of the closure expires. order is a non-empty result of [Board.PendingClosure].
 func Depth(order []*Tx) (depth int, expires uint64) {
 	below := make(map[ID]int, len(order))
 	expires = order[0].env.ValidBefore

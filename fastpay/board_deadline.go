@@ -22,8 +22,8 @@ func (b *Board) Deadline(id ID) (deadline uint64, complete bool) {
 // deadline is the earliest expiry in a payment's pending closure, as computed at one revision of the Board.
 type deadline struct {
 	time     uint64
-	first    *record // the payment that expires then
-	inLane   *record // the first to expire of the payment and its predecessors
+	first    *record // the payment that expires at that time
+	inLane   *record // the first to expire among the payment and its predecessors
 	complete bool
 	at       revision
 }
@@ -46,7 +46,7 @@ func (d *deadline) include(other *deadline) {
 	d.complete = d.complete && other.complete
 }
 
-// deadline computes the deadlines of a payment and of all that it depends on.
+// deadline computes the deadlines of a payment and of all payments that it depends on.
 func (b *Board) deadline(rec *record) *deadline {
 	now := b.revision()
 	if rec.slotUsed() {
@@ -134,7 +134,7 @@ func (r *Rules) checkEpoch(qc *QC) error {
 	return nil
 }
 
-// Caveat names something that a verifier cannot learn from a QC and a network file.
+// Caveat names a fact that a verifier cannot learn from a QC and a network file.
 type Caveat string
 
 const (
@@ -154,7 +154,7 @@ func (c Caveat) Text() string {
 		"the QC is worthless: use a current network file."
 }
 
-// QCDeadline is [Board.Deadline] for a verifier that holds only a QC. It also returns what such a verifier cannot know.
+// QCDeadline is like [Board.Deadline] for a verifier that holds only a QC. It also returns the caveats that apply.
 func (r *Rules) QCDeadline(qc *QC) (deadline uint64, unknown []Caveat) {
 	env := &qc.tx.env
 	if len(env.Parents) > 0 || env.Seq > 0 && !opensGeneration(qc.tx) {

@@ -2,55 +2,51 @@ package fastpay
 
 import "slices"
 
-// Reason says why a payment is where it is: what it waits for, or what ended it.
+// Reason explains a payment's stage: what the payment is waiting for, or what ended it.
 type Reason string
 
 const (
-	// ReasonUnknown: the payment is not held.
+	// ReasonUnknown means that this peer does not have the payment.
 	ReasonUnknown Reason = "unknown"
-	// ReasonVotes: nothing is known to be in the way. The members that have voted, and
-	// those that are reached and have not refused, make a quorum.
+	// ReasonVotes means that no obstacle is known. The validators that have voted, plus the reachable ones that have
+	// not refused, form a quorum.
 	ReasonVotes Reason = "votes"
-	// ReasonUnreached: without members that are not reached no quorum votes or, once
-	// there is a QC, nobody settles the payment.
+	// ReasonUnreached means that unreachable validators are needed for a quorum or, if there is a QC, to settle the
+	// payment.
 	ReasonUnreached Reason = "unreached"
-	// ReasonRefused: without members that refuse it no quorum votes.
+	// ReasonRefused means that validators that refuse the payment are needed for a quorum.
 	ReasonRefused Reason = "refused"
-	// ReasonRival: so many members have voted for another payment of its slot that no
-	// quorum is left for this one.
+	// ReasonRival means that so many validators have voted for another payment in the same slot that this one cannot
+	// reach a quorum.
 	ReasonRival Reason = "rival"
-	// ReasonPredecessor: the payment that it names as prev is not certified or, once
-	// there is a QC, not executed.
+	// ReasonPredecessor means that the payment's predecessor is not certified or, if the payment has a QC, not
+	// executed.
 	ReasonPredecessor Reason = "predecessor"
-	// ReasonParent: the same of a payment that it cites for its credit, or that one
-	// has ended without effect.
+	// ReasonParent means the same for a cited payment, or that a cited payment has ended without effect.
 	ReasonParent Reason = "parent"
-	// ReasonOverdue: the finalized time has reached valid_before, and the chain has yet
-	// to say whether the slot is used.
+	// ReasonOverdue means that the finalized time has reached valid_before, and this peer has not yet read whether the
+	// slot is used.
 	ReasonOverdue Reason = "overdue"
-	// ReasonHome: there is a QC, and the one member through whose node the payment
-	// settles is not reached.
+	// ReasonHome means that there is a QC, but the home validator, the only one that can settle the payment, is
+	// unreachable.
 	ReasonHome Reason = "home"
-	// ReasonStale: there is a QC, and this peer's node shows no blocks in which the
-	// payment could be seen.
+	// ReasonStale means that there is a QC, but this peer's chain node reports no new blocks.
 	ReasonStale Reason = "stale"
-	// ReasonSettling: there is a QC, and the members take turns to hand the payment to
-	// their nodes.
+	// ReasonSettling means that there is a QC, and the validators are submitting the payment to the chain in turn.
 	ReasonSettling Reason = "settling"
-	// ReasonIncluded: a block that is not final yet has executed it.
+	// ReasonIncluded means that a block that is not final yet has executed the payment.
 	ReasonIncluded Reason = "included"
-	// ReasonFinalized: a finalized block has executed it.
+	// ReasonFinalized means that a finalized block has executed the payment.
 	ReasonFinalized Reason = "finalized"
-	// ReasonEnded: the chain has decided against it; the evidence says how.
+	// ReasonEnded means that the payment failed, expired or conflicted on the chain. Its [StageEvidence] has the cause.
 	ReasonEnded Reason = "ended"
-	// ReasonClosure: there is a QC, but a payment that it depends on is unknown here or
-	// not certified, so this peer cannot submit it.
+	// ReasonClosure means that there is a QC, but a payment that it depends on is unknown or not certified, so this
+	// peer cannot submit it.
 	ReasonClosure Reason = "closure"
-	// ReasonUnfunded: there is a QC, but no validator that is reached can pay the
-	// chain's fees.
+	// ReasonUnfunded means that there is a QC, but no reachable validator can pay the chain's fees.
 	ReasonUnfunded Reason = "unfunded"
-	// ReasonEpoch: it has the votes of a quorum, but is valid beyond the end of their
-	// committee's epoch.
+	// ReasonEpoch means that the payment has the votes of a quorum, but is valid beyond the end of their committee's
+	// epoch.
 	ReasonEpoch Reason = "epoch"
 )
 
@@ -61,21 +57,20 @@ func Reasons() []Reason {
 		ReasonClosure, ReasonUnfunded, ReasonEpoch}
 }
 
-// Case is what one peer knows of a payment that is asked about. [Board.Trace] makes it.
+// Case holds everything that one peer knows about a payment under diagnosis. [Board.Trace] builds it.
 type Case struct {
 	Committee   *Committee
 	Stage       Stage
-	Evidence    *StageEvidence // nil until the chain has said something
+	Evidence    *StageEvidence // nil until the chain has an outcome for the payment
 	ValidBefore uint64
-	Finalized   uint64 // time of the newest finalized block; 0 before one was seen
-	Stale       bool   // the peer's node has shown no block for too long
-	Voted       []bool // by signer index; so are the next two
+	Finalized   uint64 // time of the newest finalized block; 0 before the first
+	Stale       bool   // the peer's chain node has reported no block for too long
+	Voted       []bool // by signer index, like the next two
 	Reached     []bool
-	Refusals    []*Reject // a member's last one; nil if it gave none
+	Refusals    []*Reject // each validator's last refusal, or nil
 	Rivals      []Rival   // the strongest first
 	WaitsFor    []Dependency
-	// Home is the one member through whose node the payment settles, by signer index;
-	// -1 if the members take turns.
+	// Home is the signer index of the only validator that can settle the payment, or -1 if any of them can.
 	Home int
 	// DeadlineOf is the payment of the closure that expires first, if that is before ValidBefore.
 	DeadlineOf ID
@@ -84,39 +79,38 @@ type Case struct {
 	Unfunded   []bool // validators that cannot pay the chain's fees, by signer index; nil if unknown
 }
 
-// Rival is another payment for the same slot that stands in a payment's way.
+// Rival is a competing payment for the same slot.
 type Rival struct {
 	ID        ID
 	Stage     Stage
 	Voted     []bool // by signer index
-	Certified bool   // also by a payment that stands on it
+	Certified bool   // by its own QC or a descendant's
 }
 
-// Dependency is a payment on which another one stands.
+// Dependency is a payment that another one depends on.
 type Dependency struct {
 	ID     ID
-	Parent bool  // cited for its credit; else named as prev
-	Held   bool  // its FastPayTx is
+	Parent bool  // it is cited as a credit; otherwise it is the predecessor
+	Held   bool  // this peer has the payment
 	Stage  Stage // unknown unless Held
-	// Certified: a QC is held or, of a predecessor, one of a payment that stands on it.
+	// Certified is set if the payment has a QC or, for a predecessor, if a descendant has one.
 	Certified bool
 }
 
-// Diagnosis is the judgement of a [Case].
+// Diagnosis is the result of analyzing a [Case].
 type Diagnosis struct {
 	Reason Reason
-	// Code is what most of the refusing weight says, of ReasonRefused.
+	// Code is the reject code with the most weight behind it. It is set for ReasonRefused.
 	Code Code
-	// Members are those whom the reason is about, by signer index: those not reached,
-	// those who refuse with Code, those who cannot pay, or the home.
+	// Members are the signer indexes of the validators that the reason concerns: those that are unreachable, refuse
+	// with Code or cannot pay, or the home validator.
 	Members []int
-	// On is the other payment that the reason is about: a rival, a predecessor, a
-	// parent; zero if it is about none.
+	// On is the rival, predecessor or parent that the reason concerns, or zero.
 	On ID
 }
 
-// Diagnose says why a payment is where it is. What no validator can change counts
-// first, then who is missing, then what the payment waits for.
+// Diagnose explains a payment's stage. It reports first the causes that no validator can change, then missing
+// validators, then payments that this one is waiting for.
 func Diagnose(c *Case) Diagnosis {
 	switch c.Stage {
 	case StageFinalized:
@@ -143,7 +137,7 @@ func Diagnose(c *Case) Diagnosis {
 	return c.voting()
 }
 
-// voting is the diagnosis of a payment without a QC.
+// voting diagnoses a payment without a QC.
 func (c *Case) voting() Diagnosis {
 	if c.overdue() {
 		return Diagnosis{Reason: ReasonOverdue}
@@ -165,7 +159,7 @@ func (c *Case) voting() Diagnosis {
 	return Diagnosis{Reason: ReasonVotes}
 }
 
-// settling is the diagnosis of a payment with a QC that no block has executed.
+// settling diagnoses a certified payment that no block has executed.
 func (c *Case) settling() Diagnosis {
 	switch {
 	case c.Stale:
@@ -200,10 +194,9 @@ func (c *Case) settling() Diagnosis {
 	return Diagnosis{Reason: ReasonUnfunded, Members: unfunded}
 }
 
-// overdue reports whether the chain's time is past what the payment allows.
 func (c *Case) overdue() bool { return c.Finalized >= c.ValidBefore }
 
-// reason is the diagnosis of a payment that stands on d.
+// reason diagnoses a payment that is waiting for d.
 func (d *Dependency) reason() Diagnosis {
 	if d.Parent {
 		return Diagnosis{Reason: ReasonParent, On: d.ID}
@@ -211,8 +204,8 @@ func (d *Dependency) reason() Diagnosis {
 	return Diagnosis{Reason: ReasonPredecessor, On: d.ID}
 }
 
-// rival returns the strongest rival if no quorum is left beside all of them: who has
-// voted for one has no vote for this payment. A certified one leaves none.
+// rival returns the strongest rival if the rivals together leave no quorum: a validator that voted for one cannot vote
+// for this payment. A certified rival never leaves a quorum.
 func (c *Case) rival() (Rival, bool) {
 	for _, r := range c.Rivals {
 		if r.Certified {
@@ -228,8 +221,8 @@ func (c *Case) rival() (Rival, bool) {
 	return Rival{}, false
 }
 
-// refused is the diagnosis of a payment that members refuse: for the reason that most
-// of their weight gives, the first in the order of [Codes] if several are as strong.
+// refused diagnoses a payment that validators refuse. It picks the code with the most weight, and breaks ties in the
+// order of [Codes].
 func (c *Case) refused() Diagnosis {
 	weights := make(map[Code]uint64)
 	for i, r := range c.Refusals {
@@ -251,7 +244,7 @@ func (c *Case) refused() Diagnosis {
 	return d
 }
 
-// away are the members that are not reached, of those that count.
+// unreached returns the unreachable validators for which counts is true.
 func (c *Case) unreached(counts func(signer int) bool) []int {
 	var out []int
 	for i, reached := range c.Reached {
@@ -262,7 +255,7 @@ func (c *Case) unreached(counts func(signer int) bool) []int {
 	return out
 }
 
-// weight is that of the members for which a condition holds.
+// weight returns the total weight of the validators for which holds is true.
 func (c *Case) weight(holds func(signer int) bool) (sum uint64) {
 	for i := range c.Committee.Len() {
 		if holds(i) {

@@ -1,15 +1,14 @@
 package fastpay
 
-// Gone is a payment that the limits made a Board forget, with what it held of it. Safe for concurrent
+// Gone is a payment that a Board has evicted because of its limits, with its votes and outcome. Safe for concurrent
 // use.
 type Gone struct {
 	rec      *record
-	use      *slotUse // what a finalized block made of the slot; nil if none has used it
+	use      *slotUse // the slot's outcome in a finalized block, or nil
 	stage    Stage
-	evidence StageEvidence // if there is a use
+	evidence StageEvidence // set if use is
 }
 
-// farewell is what is left of a record that is about to be forgotten.
 func (b *Board) evictionRecord(rec *record) Gone {
 	g := Gone{rec: rec}
 	if u := rec.use(); rec.final && u != nil {
@@ -18,15 +17,14 @@ func (b *Board) evictionRecord(rec *record) Gone {
 	return g
 }
 
-// TakeGone returns the payments that the limits made the Board forget since the last call of it or of
-// [Board.TakeRemoved].
+// TakeGone returns the payments that the Board has evicted since the last call of TakeGone or [Board.TakeRemoved].
 func (b *Board) TakeGone() []Gone {
 	out := b.evicted
 	b.evicted = nil
 	return out
 }
 
-// TakeRemoved returns the ids of what [Board.TakeGone] does.
+// TakeRemoved is like [Board.TakeGone], but returns only the ids.
 func (b *Board) TakeRemoved() []ID {
 	var ids []ID
 	for _, g := range b.TakeGone() {
@@ -35,21 +33,21 @@ func (b *Board) TakeRemoved() []ID {
 	return ids
 }
 
-// Tx is the payment.
+// Tx returns the payment.
 func (g *Gone) Tx() *Tx { return g.rec.tx }
 
-// Final reports whether a finalized block had used the payment's slot. Of others there may be any
-// number, which cost nobody anything.
+// Final reports whether a finalized block had used the payment's slot. Other evicted payments cost nothing to create,
+// so there can be any number of them.
 func (g *Gone) Final() bool { return g.use != nil }
 
-// Stage is how far a final payment came, and the evidence what of the chain that rests on.
+// Stage returns the stage of a final payment, and the chain facts behind it.
 func (g *Gone) Stage() (Stage, StageEvidence) { return g.stage, g.evidence }
 
-// Note is what the Board's owner had noted with the payment.
+// Note returns the value that was attached with [Item.SetNote].
 func (g *Gone) Note() any { return g.rec.note }
 
-// AppendLog appends the payment, each vote for it and what the chain made of it, so that
-// [Board.Restore] brings them back to a Board that holds nothing else.
+// AppendLog appends the payment, its votes and its outcome to log, so that [Board.Restore] can load them into an empty
+// Board.
 func (g *Gone) AppendLog(log []byte) []byte {
 	rec := g.rec
 	log = appendEntry(log, entryTx, rec.tx.Encode())

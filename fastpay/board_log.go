@@ -11,21 +11,20 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// A log is what a Board has taken in, piece by piece, as its owner stores it: each payment
-// and each batch of votes once. Every entry is a kind, a length and so many bytes. What is
-// in it was verified before, so that it is not verified again: the owner guards it with a
-// checksum.
+// The log is the persistent form of a Board: an append-only sequence with one entry for each payment, batch of votes,
+// promise and final outcome. An entry consists of a kind, a length and that many bytes. Entries were verified before
+// they were logged and are not verified again, so the caller must protect the log with a checksum.
 
-// Kinds of entries. A reader passes over those that it does not know.
+// Kinds of entries. A reader skips unknown kinds.
 const (
 	entryTx              byte = 1 // a FastPayTx
 	entryBatch           byte = 2 // a CertBatch
-	entryExcerpt         byte = 3 // a part of one
+	entryExcerpt         byte = 3 // an Excerpt
 	entryCertificate     byte = 4 // committee id ‖ tx id ‖ certificate
 	entryPromise         byte = 5 // tx id ‖ height
-	entrySettled         byte = 6 // tx id ‖ what a finalized block did with the payment
-	entryOutcome         byte = 7 // what else used a slot, in a finalized block
-	entryExtendedOutcome byte = 8 // the same with what a payee refused, or of who ran out of gas
+	entrySettled         byte = 6 // tx id ‖ the finalized block and transaction that settled it
+	entryOutcome         byte = 7 // any other outcome of a slot in a finalized block
+	entryExtendedOutcome byte = 8 // the same, with refused transfers, an out-of-gas flag and a vault fee
 )
 
 func appendEntry(log []byte, kind byte, parts ...[]byte) []byte {
@@ -40,10 +39,10 @@ func appendEntry(log []byte, kind byte, parts ...[]byte) []byte {
 	return log
 }
 
-// KeepLog makes the Board note what it takes in from now on, for [Board.TakeLog].
+// KeepLog makes the Board log all evidence that it stores from now on. See [Board.TakeLog].
 func (b *Board) KeepLog() { b.logging = true }
 
-// TakeLog returns the entries of what came since the last call, appended to log.
+// TakeLog appends the entries since the last call to log, and returns the result.
 func (b *Board) TakeLog(log []byte) []byte {
 	log = append(log, b.log...)
 	b.log = b.log[:0]
@@ -54,7 +53,6 @@ func appendPromise(log []byte, p *Promise) []byte {
 	return appendEntry(log, entryPromise, p.Tx.id[:], binary.AppendUvarint(nil, p.Height))
 }
 
-// logBallot notes what votes came in.
 func (b *Board) logBallot(from ballot) {
 	if b.logging {
 		b.log = appendBallot(b.log, from)
@@ -73,7 +71,7 @@ func appendBallot(log []byte, from ballot) []byte {
 	return log
 }
 
-// appendUse appends what a finalized block did with a slot.
+// appendUse appends the outcome of a slot in a finalized block.
 func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *slotUse) []byte {
 	if u.payment != nil {
 		var numbers []byte
@@ -90,7 +88,7 @@ func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *slotU
 	return appendEntry(log, entryExtendedOutcome, encode(&extendedOutcomeBody{body, o.Blocked, o.OutOfGas, o.VaultFee}))
 }
 
-// refusedBody is the RLP form of an outcome of which outcomeBody does not say all.
+// extendedOutcomeBody is the RLP form of an outcome with fields that outcomeBody lacks.
 type extendedOutcomeBody struct {
 	Outcome  outcomeBody
 	Blocked  []tx76.Blocked
@@ -115,22 +113,22 @@ type outcomeBody struct {
 	Plain       uint64
 }
 
-// Dump writes a Board down anew, some payments at a time, so that a log can begin with it.
+// Dump writes out a whole Board in chunks, as the start of a new log.
 type Dump struct {
 	board   *Board
 	ids     []ID
-	ballots map[ballot]struct{} // written already
+	ballots map[ballot]struct{} // already written
 }
 
-// NewDump returns the dump of what the Board holds now.
+// NewDump starts a dump of the Board's current payments.
 func (b *Board) NewDump() *Dump {
 	d := &Dump{board: b, ids: make([]ID, 0, len(b.records)), ballots: make(map[ballot]struct{})}
 	b.changes.each(func(rec *record) bool { d.ids = append(d.ids, rec.tx.id); return true })
 	return d
 }
 
-// Next appends all that is held of up to max further payments, and reports whether there
-// are more. What has come since the dump began is in the log behind it.
+// Next appends the entries of up to max further payments, and reports whether more remain. Evidence that arrived after
+// the dump started is in the regular log, which must follow the dump.
 func (d *Dump) Next(log []byte, max int) (_ []byte, more bool) {
 	n := min(max, len(d.ids))
 	for _, id := range d.ids[:n] {
@@ -156,20 +154,19 @@ func (d *Dump) Next(log []byte, max int) (_ []byte, more bool) {
 	return log, len(d.ids) > 0
 }
 
-// errLog says that a log is none.
 var errLog = errors.New("the evidence log is damaged")
 
-// Restored is what reading logs has brought beside the Board itself.
+// Restored holds the results of [Board.Restore] other than the Board's contents.
 type Restored struct {
-	// Promises are this peer's, in the order in which they were made.
+	// Promises are this peer's promises, in the order in which they were made.
 	Promises []*Promise
-	// Skipped counts payments and votes that the network file no longer takes.
+	// Skipped counts the payments and votes that the network file no longer accepts.
 	Skipped int
 
-	refused map[ID]*Tx // payments that the file no longer takes: a promise stands all the same
+	refused map[ID]*Tx // payments that the file no longer accepts; promises for them remain binding
 }
 
-// Restore takes in a log that an earlier run wrote. Logs come in their order.
+// Restore loads a log that an earlier run wrote. Logs must be restored in the order in which they were written.
 func (b *Board) Restore(log []byte, into *Restored) error {
 	logging := b.logging
 	b.logging = false
@@ -208,7 +205,7 @@ func (b *Board) restore(kind byte, entry []byte, into *Restored) error {
 		tx, held := b.Tx(id)
 		if !held {
 			if tx = into.refused[id]; tx == nil {
-				return nil // of a committee that the file does not list any more
+				return nil // the file no longer lists its committee
 			}
 		}
 		p := &Promise{Tx: tx, Height: height}
@@ -246,14 +243,14 @@ func (b *Board) restore(kind byte, entry []byte, into *Restored) error {
 	return nil
 }
 
-// final moves the newest finalized block to one that an earlier run has seen.
+// restoreFinalized advances the finalized block to one that an earlier run has seen.
 func (b *Board) restoreFinalized(number uint64, hash common.Hash, time uint64) {
 	if number > b.chain.finalized.Number {
 		b.chain.finalized = Block{Number: number, Hash: hash, Time: time}
 	}
 }
 
-// restoreTx takes in a payment whose signature was verified before it was stored.
+// restoreTx loads a payment without verifying its signature again.
 func (b *Board) restoreTx(raw []byte, into *Restored) error {
 	var body txBody
 	envelope, err := body.decode(raw)
@@ -280,8 +277,8 @@ func (b *Board) restoreTx(raw []byte, into *Restored) error {
 	return nil
 }
 
-// restoreBallot takes in votes whose signature was verified before they were stored. It
-// reports false if their committee is not in the network file.
+// restoreBallot loads votes without verifying their signature again. It reports false if their committee is not in the
+// network file.
 func (b *Board) restoreBallot(kind byte, entry []byte) bool {
 	switch kind {
 	case entryBatch:
@@ -307,7 +304,6 @@ func (b *Board) restoreBallot(kind byte, entry []byte) bool {
 	return err == nil
 }
 
-// restoreSettled takes in that a finalized block has settled a payment.
 func (b *Board) restoreSettled(entry []byte) error {
 	if len(entry) < 96 {
 		return errList

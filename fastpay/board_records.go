@@ -7,7 +7,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// record is all that is known of one payment.
+// record holds everything that is known about one payment.
 type record struct {
 	tx        *Tx
 	committee *Committee
@@ -15,32 +15,32 @@ type record struct {
 	votes     []vote // ascending by signer
 	weight    uint64
 	rejects   map[int]Reject
-	promise   *Promise // this peer's own; nil if it has made none
+	promise   *Promise // this peer's own, or nil
 
-	certified bool // a QC is held, or one of a descendant in its generation
+	certified bool // it has a QC, or a descendant in its generation has one
 	pinned    bool // promised by this peer
-	queued    bool // handed to this peer's node
+	queued    bool // submitted to this peer's chain node
 	final     bool // a finalized block has used its slot
-	awaited   bool // a standing depends on what becomes of it
+	awaited   bool // a cached path state waits for its QC or promise
 	funded    bool // the payer's balance was shown to cover it without its unresolved citations
 
 	deadline *deadline // cached; nil until it was needed, and once final
-	blocked  revision  // at which its closure was last found incomplete
+	blocked  revision  // the revision at which its closure was last found incomplete
 
-	note    any    // the owner's
+	note    any    // see Item.SetNote
 	version uint64 // of the last change
 	links   [linkKinds]link
-	path    *pathState // nil until it was needed, and once final
+	path    *pathState // cached; nil until it was needed, and once final
 	citers  citers
 }
 
 // protected reports whether the payment must be kept until it is final.
 func (r *record) protected() bool { return r.pinned || r.certified }
 
-// proved reports whether the votes held are a quorum's.
+// proved reports whether the stored votes form a quorum.
 func (r *record) proved() bool { return r.weight >= r.committee.Quorum() }
 
-// vote is one member's vote for a payment, and where it came from.
+// vote is one validator's vote for a payment, with the message that carried it.
 type vote struct {
 	signer int32
 	index  int32 // in the ballot
@@ -49,9 +49,8 @@ type vote struct {
 
 func newVote(signer, index int, from ballot) vote { return vote{int32(signer), int32(index), from} }
 
-// ballot is what votes come in: a [Batch], an [Excerpt] or a [Certificate].
+// ballot is a message that carries votes: a [Batch], an [Excerpt] or a [Certificate].
 type ballot interface {
-	// certificate returns the portable vote at a place.
 	certificate(index int) *Certificate
 }
 
@@ -59,7 +58,6 @@ func (b *Batch) certificate(index int) *Certificate   { return b.Certificate(ind
 func (x *Excerpt) certificate(index int) *Certificate { return x.Certificate(index) }
 func (c *Certificate) certificate(int) *Certificate   { return c }
 
-// vote returns a member's vote.
 func (r *record) vote(signer int) (vote, bool) {
 	i, held := r.findVote(signer)
 	if !held {
@@ -72,20 +70,19 @@ func (r *record) findVote(signer int) (int, bool) {
 	return slices.BinarySearchFunc(r.votes, signer, func(v vote, signer int) int { return int(v.signer) - signer })
 }
 
-// The lists that a record stands in. Each is of one kind, so that a record needs one pair
-// of links for each kind and no element of its own.
+// The kinds of lists that a record is in. A record has one pair of links for each kind, so the lists allocate nothing.
 const (
 	byChange = iota // all payments, by their last change
 	byAge           // open, kept or settled ones, the oldest first
-	byPayer         // those of one payer
-	byPayee         // those of one payee
-	byExpiry        // undecided ones, by valid_before
+	byPayer         // payments of one payer
+	byPayee         // payments of one payee
+	byExpiry        // payments that are not final, by valid_before
 	linkKinds
 )
 
 type link struct{ prev, next *record }
 
-// recordList is a list of records by one of their links.
+// recordList is an intrusive doubly linked list of records.
 type recordList struct {
 	kind        int
 	first, last *record
@@ -119,7 +116,7 @@ func (l *recordList) remove(r *record) {
 	l.len--
 }
 
-// each calls visit with every record, the oldest first, until it wants no more.
+// each calls visit for every record, the oldest first, until visit returns false.
 func (l *recordList) each(visit func(*record) bool) {
 	for r := l.first; r != nil; {
 		next := r.links[l.kind].next
@@ -130,10 +127,10 @@ func (l *recordList) each(visit func(*record) bool) {
 	}
 }
 
-// accountRecords are the payments of one account.
+// accountRecords holds the payments of one account.
 type accountRecords struct {
 	sent recordList // byPayer
-	// received are those that are not final yet, past the others; both byPayee.
+	// Incoming payments move from received to receivedFinal when they become final. Both lists are byPayee.
 	received, receivedFinal recordList
 }
 
@@ -149,17 +146,17 @@ func (b *Board) account(owner common.Address) *accountRecords {
 
 func (a *accountRecords) len() int { return a.sent.len + a.received.len + a.receivedFinal.len }
 
-// laneRecords is what is known of one lane.
+// laneRecords holds everything that is known about one lane.
 type laneRecords struct {
 	lane       Lane
 	id         common.Hash
 	slots      []slot // ascending; each has payments or an outcome
 	nonce      uint64 // as last read or seen
-	readAt     Block  // the block at which nonce was last read; zero if never, or too early
-	missed     uint64 // the newest block that has used the lane for something that is not known
-	since      uint64 // the block that was final when the first payment came: what later ones use is noted
+	readAt     Block  // the block at which nonce was last read; zero if it was never read, or only too early
+	missed     uint64 // the newest block that used the lane with an unknown outcome
+	since      uint64 // the finalized block when the first payment arrived; later outcomes are recorded
 	holes      int    // slots below nonce with payments whose outcome is not known
-	hasExpired bool   // a payment has expired unexecuted, as far as readAt tells
+	hasExpired bool   // a payment had expired unexecuted by readAt
 	carried    []carriedCitation
 	view       laneView
 
@@ -167,28 +164,27 @@ type laneRecords struct {
 	holdingWanted bool     // a closure needs a newer one
 }
 
-// debt is a payment that an executed one of a lane cites: what stands on that one may need
-// its money, which the balance did not have when the members decided.
+// carriedCitation is a credit that an executed payment cites. Later payments of the lane may need its money, which was
+// not in the balance when the validators voted.
 type carriedCitation struct {
 	cited ID
 	by    *record
 }
 
-// slot is one place of a lane.
 type slot struct {
 	seq     uint64
 	records []*record
 	use     *slotUse // nil until a block has used it
 }
 
-// find returns the place of a slot among the lane's, or where it would be.
+// find returns the index of a slot in l.slots, or the index at which to insert it.
 func (l *laneRecords) find(seq uint64) (int, bool) {
 	n := len(l.slots)
 	if n == 0 || seq > l.slots[n-1].seq {
 		return n, false
 	}
 	if i := seq - l.slots[0].seq; seq >= l.slots[0].seq && i < uint64(n) && l.slots[i].seq == seq {
-		return int(i), true // as it is where no slot is left out
+		return int(i), true // the common case: there are no gaps
 	}
 	i := sort.Search(n, func(i int) bool { return l.slots[i].seq >= seq })
 	return i, l.slots[i].seq == seq
@@ -202,7 +198,7 @@ func (l *laneRecords) at(seq uint64) []*record {
 	return nil
 }
 
-// use returns what the chain made of a slot, nil if nothing is known.
+// use returns the outcome of a slot, or nil if none is known.
 func (l *laneRecords) use(seq uint64) *slotUse {
 	if i, ok := l.find(seq); ok {
 		return l.slots[i].use
@@ -210,7 +206,6 @@ func (l *laneRecords) use(seq uint64) *slotUse {
 	return nil
 }
 
-// open returns a slot to change, which it adds if needed.
 func (l *laneRecords) ensureSlot(seq uint64) *slot {
 	i, ok := l.find(seq)
 	if !ok {
@@ -219,7 +214,6 @@ func (l *laneRecords) ensureSlot(seq uint64) *slot {
 	return &l.slots[i]
 }
 
-// tidy drops a slot that holds nothing.
 func (l *laneRecords) dropIfEmpty(seq uint64) {
 	i, ok := l.find(seq)
 	if !ok || len(l.slots[i].records) > 0 || l.slots[i].use != nil {
@@ -233,8 +227,8 @@ func (l *laneRecords) dropIfEmpty(seq uint64) {
 	l.slots = slices.Delete(l.slots, i, i+1)
 }
 
-// predecessor returns the known payment that rec names as prev, if it stands in
-// the slot below, in the same generation and committee.
+// predecessor returns the stored payment that rec names as prev, if it is in the previous slot and has the same
+// generation and committee.
 func (l *laneRecords) predecessor(rec *record) *record {
 	if rec.tx.env.Seq == 0 {
 		return nil

@@ -6,17 +6,17 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// use is what a block made of a slot. Nearly always it settled a payment that is held, and
-// then the payment says all the rest.
+// slotUse is the compact form of a slot's outcome. A slot nearly always settles a stored payment, from which the rest
+// of the outcome can be derived.
 type slotUse struct {
 	block   *Block // shared by all uses of a block; its Parent is not known
 	tx      common.Hash
 	index   uint64        // of the transaction in the block
-	payment *Tx           // the one that it settled; nil if none is known
-	other   *tx76.Outcome // whatever else it was; nil if payment is set
+	payment *Tx           // the stored payment that it settled, or nil
+	other   *tx76.Outcome // the full outcome if payment is nil
 }
 
-// newUse returns what an outcome says, given the payments of its slot.
+// newUse compacts an outcome, given the payments of its slot.
 func (b *Board) newUse(o *tx76.Outcome, payments []*record) *slotUse {
 	u := &slotUse{block: b.blockOf(Block{Number: o.BlockNumber, Hash: o.BlockHash, Time: o.BlockTime}), tx: o.TxHash, index: o.TxIndex}
 	for _, rec := range payments {
@@ -30,7 +30,7 @@ func (b *Board) newUse(o *tx76.Outcome, payments []*record) *slotUse {
 	return u
 }
 
-// blockOf returns one value for all uses of a block that are noted together.
+// blockOf returns a pointer that consecutive uses of the same block share.
 func (b *Board) blockOf(at Block) *Block {
 	if b.chain.block == nil || *b.chain.block != at {
 		b.chain.block = &at
@@ -38,17 +38,16 @@ func (b *Board) blockOf(at Block) *Block {
 	return b.chain.block
 }
 
-// use returns what used the payment's slot, nil if nothing is known to have.
+// use returns the outcome of the payment's slot, or nil if none is known.
 func (r *record) use() *slotUse { return r.lane.use(r.tx.env.Seq) }
 
-// usedAfter reports whether the payment's slot was used in a later block than that of the
-// number.
+// usedAfter reports whether the payment's slot was used in a block after the given number.
 func (r *record) usedAfter(number uint64) bool {
 	u := r.use()
 	return u != nil && u.block.Number > number
 }
 
-// settled reports whether the slot was used by the payment, with its full effect.
+// settled reports whether the outcome is the payment's full effect.
 func (u *slotUse) settled(tx *Tx) bool {
 	if u.payment != nil {
 		return u.payment.id == tx.id
@@ -56,7 +55,7 @@ func (u *slotUse) settled(tx *Tx) bool {
 	return Settles(tx, u.other)
 }
 
-// before reports whether a use came before another one on the chain.
+// before reports whether u precedes other on the chain.
 func (u *slotUse) before(other *slotUse) bool {
 	if u.block.Number != other.block.Number {
 		return u.block.Number < other.block.Number
@@ -64,7 +63,7 @@ func (u *slotUse) before(other *slotUse) bool {
 	return u.index < other.index
 }
 
-// outcome returns the outcome that the use was made of.
+// outcome reconstructs the full outcome.
 func (u *slotUse) outcome(lane *laneRecords, c *Committee, seq uint64) tx76.Outcome {
 	if u.other != nil {
 		return *u.other

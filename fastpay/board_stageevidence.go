@@ -5,62 +5,59 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Cause says why the chain put a payment where it is (section 6).
+// Cause identifies the chain event that determined a payment's stage (section 6).
 type Cause string
 
 const (
-	// CauseSettled: executed with its full effect.
+	// CauseSettled means that the payment executed with its full effect.
 	CauseSettled Cause = "settled"
-	// CauseBeforeParent: reverted, because a payment that it relies on had not been
-	// executed before it.
+	// CauseBeforeParent means that the payment reverted because a payment that it depends on had not executed yet.
 	CauseBeforeParent Cause = "before_parent"
-	// CauseReverted: reverted, although what it relies on had been executed and no
-	// other outflow is known: the issuer forbids the transfer, for one.
+	// CauseReverted means that the payment reverted although its parents had executed and no other outflow is known,
+	// for example because the issuer forbids the transfer.
 	CauseReverted Cause = "reverted"
-	// CauseOutOfGas: reverted, because it took more gas than payments have: the first one of
-	// a lane does if its payee's receive policy refuses it.
+	// CauseOutOfGas means that the payment exceeded its gas limit. The first payment of a lane can do so if the payee's
+	// receive policy refuses it.
 	CauseOutOfGas Cause = "out_of_gas"
-	// CauseOutflow: reverted after a transaction outside the lane had moved money out
-	// of the payer's account.
+	// CauseOutflow means that the payment reverted after a transaction outside the lane had moved money out of the
+	// payer's account.
 	CauseOutflow Cause = "outflow"
-	// CauseSlotTaken: another transaction used the slot.
+	// CauseSlotTaken means that another transaction used the slot.
 	CauseSlotTaken Cause = "slot_taken"
-	// CauseReceivePolicy: executed, but the payee's receive policy refused the money. The
-	// chain's guard holds it until one account claims it.
+	// CauseReceivePolicy means that the payment executed, but the payee's receive policy refused the money. The chain's
+	// guard contract holds it until the claimant claims it.
 	CauseReceivePolicy Cause = "receive_policy"
-	// CauseRedirected: the transaction that used the slot names the payment and moved
-	// something else, or elsewhere.
+	// CauseRedirected means that the transaction that used the slot has the payment's id as its memo, but moved a
+	// different amount or paid a different account.
 	CauseRedirected Cause = "redirected"
-	// CauseUnused: a block's time reached valid_before with the slot unused.
+	// CauseUnused means that the slot was still unused when a block reached valid_before.
 	CauseUnused Cause = "unused"
 )
 
-// MovedMoney reports whether the money of a payment that has come to a bad end has left its
-// payer all the same: whoever pays again may pay twice.
+// MovedMoney reports whether the money left the payer although the payment failed. Paying again may then pay twice.
 func (c Cause) MovedMoney() bool { return c == CauseRedirected || c == CauseReceivePolicy }
 
-// StageEvidence is what of the chain a payment's stage rests on, from INCLUDED on and
-// for FAILED, CONFLICTED and EXPIRED.
+// StageEvidence holds the chain facts behind the stages INCLUDED, FINALIZED, FAILED, CONFLICTED and EXPIRED.
 type StageEvidence struct {
 	Cause Cause
-	// Block used the slot; if nothing has, it is the finalized one at which that was
-	// read. Its Parent is not told.
+	// Block is the block that used the slot or, if the slot is unused, the finalized block at which that was read. Its
+	// Parent is zero.
 	Block Block
-	// ChainTx is the transaction that used the slot; zero if nothing has.
+	// ChainTx is the transaction that used the slot, or zero.
 	ChainTx common.Hash
-	// Outflow is the transaction that moved the money, of CauseOutflow.
+	// Outflow is the transaction that moved the money. It is set for CauseOutflow.
 	Outflow common.Hash
-	// Parent is the payment that came too late or not at all, of CauseBeforeParent. With CauseUnused it is the
+	// Parent is, for CauseBeforeParent, the cited payment that executed too late or never. For CauseUnused it is the
 	// predecessor whose expiry ended the payment before its own valid_before, if any.
 	Parent ID
-	// Claimant is the only account that can take the money from the guard, and Receipt the
-	// bytes that its claim has to show, of CauseReceivePolicy.
+	// Claimant is the only account that can claim the money from the guard, and Receipt holds the bytes that the claim
+	// must present. Both are set for CauseReceivePolicy.
 	Claimant common.Address
 	Receipt  string
 }
 
-// StageEvidence returns what of the chain the stage of a payment rests on. It reports
-// false as long as the chain has said nothing about it.
+// StageEvidence returns the chain facts behind a payment's stage. It reports false while the chain has no outcome for
+// the payment.
 func (b *Board) StageEvidence(id ID) (StageEvidence, bool) {
 	rec, ok := b.records[id]
 	if !ok {
@@ -81,13 +78,12 @@ func (b *Board) StageEvidence(id ID) (StageEvidence, bool) {
 	return e, true
 }
 
-// expired reports whether a finalized block has shown the payment's slot unused at or
-// after valid_before.
+// expired reports whether the payment's slot was unused at a finalized block at or after its valid_before.
 func (l *laneRecords) expired(tx *Tx) bool {
 	return l.readAt.Time >= tx.env.ValidBefore && l.nonce <= tx.env.Seq
 }
 
-// evidenceOf is the evidence about a payment whose slot is used.
+// evidenceOf returns the evidence for a payment whose slot is used.
 func (b *Board) evidenceOf(tx *Tx, u *slotUse) StageEvidence {
 	e := StageEvidence{ChainTx: u.tx, Block: *u.block}
 	if u.settled(tx) {
@@ -95,7 +91,7 @@ func (b *Board) evidenceOf(tx *Tx, u *slotUse) StageEvidence {
 		return e
 	}
 	if u.block.Time >= tx.env.ValidBefore {
-		e.Cause = CauseUnused // until it was too late for the payment
+		e.Cause = CauseUnused // the slot was unused until the payment had expired
 		return e
 	}
 	if u.other == nil { // it settled another payment
@@ -126,7 +122,7 @@ func (b *Board) evidenceOf(tx *Tx, u *slotUse) StageEvidence {
 	return e
 }
 
-// refusedIn returns what an outcome says of the payment if its payee refused it, else nil.
+// refusedIn returns the outcome's record of the payee refusing this payment, or nil.
 func (t *Tx) refusedIn(o *tx76.Outcome) *tx76.Blocked {
 	env := &t.env
 	meant := tx76.MemoTransfer{Token: env.Asset, From: env.Sender, To: env.Recipient, Amount: env.Amount, Memo: t.id}
@@ -138,9 +134,8 @@ func (t *Tx) refusedIn(o *tx76.Outcome) *tx76.Blocked {
 	return nil
 }
 
-// lateParent returns a cited payment that had not been executed with its full effect
-// when the chain executed the payment. One that is not held is blamed only if nothing
-// else is known: what was executed long ago is forgotten first.
+// lateParent returns a cited payment that had not settled when the chain executed tx. An unknown parent is blamed only
+// if there is no other explanation, because it may have executed long ago and been evicted.
 func (b *Board) lateParent(tx *Tx, u *slotUse) (late ID, found bool) {
 	for _, id := range tx.env.Parents {
 		rec, ok := b.records[id]

@@ -5,18 +5,17 @@ import (
 	"sort"
 )
 
-// Outlook is what a peer knows beside its Board that bears on a payment's way.
+// Outlook holds the facts for a diagnosis that a peer knows outside its Board.
 type Outlook struct {
-	// Reached says, by signer index, which members of a committee the peer reaches.
+	// Reached reports which validators of a committee are reachable, by signer index.
 	Reached func(c *Committee) []bool
-	// Unfunded says in the same way which members cannot pay the chain's fees. It may be nil.
+	// Unfunded reports which validators cannot pay the chain's fees, by signer index. It may be nil.
 	Unfunded func(c *Committee) []bool
-	// Stale: the peer's node has shown no block for too long.
+	// Stale is set if the peer's chain node has reported no block for too long.
 	Stale bool
 }
 
-// Step is one payment on the way from one that is asked about to the root of its
-// trouble.
+// Step is one payment on the way from the traced payment to the root cause of its delay.
 type Step struct {
 	ID   ID
 	Held bool
@@ -24,9 +23,8 @@ type Step struct {
 	Diagnosis
 }
 
-// Trace follows a payment to what it waits for, and that to what it waits for, up to
-// the root cause: the last step. There is always a first one. Payments name others by
-// hash, so there is no circle.
+// Trace diagnoses a payment, then the payment that it is waiting for, and so on. The last step is the root cause, and
+// there is always at least one step. Payments refer to each other by hash, so there are no cycles.
 func (b *Board) Trace(id ID, o Outlook) []Step {
 	var steps []Step
 	for {
@@ -44,10 +42,9 @@ func (b *Board) Trace(id ID, o Outlook) []Step {
 	}
 }
 
-// maxTrace bounds a trace: as long as a chain of unexecuted payments may be.
+// maxTrace bounds a trace by the longest possible chain of unexecuted credits.
 const maxTrace = MaxDepth + 1
 
-// caseOf collects what is known of a payment.
 func (b *Board) caseOf(rec *record, o Outlook) Case {
 	committee := rec.committee
 	c := Case{
@@ -86,8 +83,8 @@ func votedBy(rec *record, c *Committee) []bool {
 	return out
 }
 
-// rivals are the payments that a member's vote for which forbids it a vote for rec
-// (rule 4 of section 4.2), the one with the most weight first.
+// rivals returns the payments that exclude rec: a validator that voted for one cannot vote for rec (section 4.2, rule
+// 4). Certified rivals come first, then those with the most weight.
 func (b *Board) rivals(rec *record, c *Committee) []Rival {
 	var found []*record
 	for _, other := range rec.lane.at(rec.tx.env.Seq) {
@@ -112,9 +109,8 @@ func (b *Board) rivals(rec *record, c *Committee) []Rival {
 	return out
 }
 
-// dependencies are the payments on which one stands and that the chain has not
-// executed, as far as the chain was asked: its predecessor, or else the debts of its lane,
-// then its parents in order.
+// dependencies returns the payments that rec depends on and that are not known to have executed: its pending
+// predecessor or else the lane's carried citations, then its parents in order.
 func (b *Board) dependencies(rec *record) []Dependency {
 	var out []Dependency
 	lane := rec.lane
@@ -124,13 +120,13 @@ func (b *Board) dependencies(rec *record) []Dependency {
 		if d.Held {
 			d.Certified = b.records[below].certified
 		}
-		if d.Held || !lane.unread() { // else the chain may have executed it long ago
+		if d.Held || !lane.unread() { // otherwise the chain may have executed it long ago
 			out = append(out, d)
 		}
 	}
 	for _, parent := range b.citations(rec, rec.certified && !pending) {
 		if _, state := b.citation(parent, rec); rec.certified && (state == citationVoid || state == citationUnresolved && rec.funded) {
-			continue // nothing waits for it, see PendingClosure
+			continue // settlement does not wait for it: see PendingClosure
 		}
 		d := b.dependency(parent)
 		d.Parent = true

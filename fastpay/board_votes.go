@@ -18,10 +18,10 @@ type signerKey struct {
 	signer    int
 }
 
-// strayLog is the order in which one member's votes came for payments that were not held.
+// strayLog records the arrival order of one validator's stray votes: votes for payments that are not stored.
 type strayLog struct {
 	ids  []ID
-	from int // what is before it has been let go
+	from int // earlier entries were evicted
 }
 
 // push adds an id, and returns the oldest one if there are more than limit.
@@ -38,18 +38,15 @@ func (l *strayLog) push(id ID, limit int) (oldest ID, full bool) {
 	return oldest, full
 }
 
-// AddBatch stores a member's votes, also those for payments that are not known
-// yet. It returns [ErrKnown] if it brings nothing new.
+// AddBatch stores a validator's votes, including those for unknown payments. It returns [ErrKnown] if none is new.
 func (b *Board) AddBatch(batch *Batch) error {
 	return b.addBallot(batch, batch.committee, batch.signer, batch.ids)
 }
 
-// AddExcerpt stores the votes of a part of a batch. It returns [ErrKnown] if it brings
-// nothing new.
+// AddExcerpt stores the votes in an excerpt of a batch. It returns [ErrKnown] if none is new.
 func (b *Board) AddExcerpt(x *Excerpt) error { return b.addBallot(x, x.committee, x.signer, x.ids) }
 
-// AddCertificate stores a portable vote. It returns [ErrKnown] if the member's
-// vote is held.
+// AddCertificate stores a portable vote. It returns [ErrKnown] if that validator's vote is already stored.
 func (b *Board) AddCertificate(c *Certificate) error {
 	return b.addBallot(c, c.committee, c.Signer(), []ID{c.id})
 }
@@ -66,15 +63,15 @@ func (b *Board) addBallot(from ballot, committee *Committee, signer int, ids []I
 	return nil
 }
 
-// take stores a vote with its payment, or as a stray, and reports whether it is new.
-// Evidence is made of batches: a vote that comes with one replaces the same vote without.
+// storeVote stores a vote with its payment, or as a stray, and reports whether it is new. A vote in a full batch
+// replaces the same vote in another form, because proofs of equivocation need batches.
 func (b *Board) storeVote(id ID, committee *Committee, v vote) bool {
 	rec, held := b.records[id]
 	if !held {
 		return b.storeStray(strayKey{committee.id, id}, v)
 	}
 	if rec.committee != committee && rec.tx.env.CommitteeID != committee.id {
-		return false // a vote of another committee counts for nothing
+		return false // a vote of another committee does not count
 	}
 	if had, voted := rec.vote(int(v.signer)); voted && !v.better(had) {
 		return false
@@ -83,14 +80,13 @@ func (b *Board) storeVote(id ID, committee *Committee, v vote) bool {
 	return true
 }
 
-// better reports whether a vote proves more than the same member's vote that is held.
+// better reports whether v proves more than the stored vote of the same validator.
 func (v vote) better(held vote) bool {
 	_, batch := v.from.(*Batch)
 	_, had := held.from.(*Batch)
 	return batch && !had
 }
 
-// stray stores a vote for a payment that is not held.
 func (b *Board) storeStray(key strayKey, v vote) bool {
 	strays := b.strays[key]
 	if i := slices.IndexFunc(strays, func(s vote) bool { return s.signer == v.signer }); i >= 0 {
@@ -157,8 +153,8 @@ func (b *Board) addVote(rec *record, v vote) {
 	}
 }
 
-// AddQC stores a QC with its payment and votes. It returns [ErrKnown] if a QC
-// of the payment is held: which one makes no difference to any rule.
+// AddQC stores a QC with its payment and votes. It returns [ErrKnown] if the payment already has a QC, because no rule
+// distinguishes between QCs of one payment.
 func (b *Board) AddQC(qc *QC) error {
 	known := b.Proved(qc.tx.id)
 	rec, _ := b.addTx(qc.tx, true)
@@ -174,8 +170,8 @@ func (b *Board) AddQC(qc *QC) error {
 	return nil
 }
 
-// certify marks a payment and its known ancestors in its generation as
-// certified: one honest signer of the descendant stood on them (section 4.1).
+// certify marks a payment and its known ancestors in the same generation as certified: at least one honest validator
+// checked them before voting for the descendant (section 4.1).
 func (b *Board) certify(rec *record) {
 	for rec != nil && !rec.certified {
 		b.protect(rec, func() { rec.certified = true })
@@ -194,14 +190,14 @@ func (b *Board) precedesCertified(tx *Tx) bool {
 	})
 }
 
-// Proved reports whether a QC of a payment is held, or the votes that make one.
+// Proved reports whether the stored votes for a payment form a QC.
 func (b *Board) Proved(id ID) bool {
 	rec, ok := b.records[id]
 	return ok && rec.proved()
 }
 
-// QC returns the QC of a payment. It puts it together each time: kept, it would be most of what a
-// payment needs. [Board.Proved] tells whether there is one.
+// QC returns a payment's QC. It is assembled on each call, because storing it would dominate a payment's memory. Use
+// [Board.Proved] to test for one.
 func (b *Board) QC(id ID) (*QC, bool) {
 	rec, ok := b.records[id]
 	if !ok || !rec.proved() {
@@ -218,7 +214,7 @@ func (r *record) certificates() []*Certificate {
 	return out
 }
 
-// Certificates returns the votes held for a payment, by signer.
+// Certificates returns the stored votes for a payment, ordered by signer index.
 func (b *Board) Certificates(id ID) []*Certificate {
 	rec, ok := b.records[id]
 	if !ok {
@@ -227,8 +223,7 @@ func (b *Board) Certificates(id ID) []*Certificate {
 	return rec.certificates()
 }
 
-// Voters calls visit with the signer index of each member whose vote for a payment is
-// held, ascending.
+// Voters calls visit with the signer index of each stored vote for a payment, in ascending order.
 func (b *Board) Voters(id ID, visit func(signer int)) {
 	if rec, ok := b.records[id]; ok {
 		for _, v := range rec.votes {
@@ -237,7 +232,7 @@ func (b *Board) Voters(id ID, visit func(signer int)) {
 	}
 }
 
-// Voted reports whether a member's vote for a payment is held.
+// Voted reports whether a validator's vote for a payment is stored.
 func (b *Board) Voted(id ID, signer int) bool {
 	rec, ok := b.records[id]
 	if !ok {
@@ -247,7 +242,7 @@ func (b *Board) Voted(id ID, signer int) bool {
 	return voted
 }
 
-// Certificate returns a member's vote for a payment.
+// Certificate returns a validator's vote for a payment.
 func (b *Board) Certificate(id ID, signer int) (*Certificate, bool) {
 	rec, ok := b.records[id]
 	if !ok {
@@ -260,15 +255,15 @@ func (b *Board) Certificate(id ID, signer int) (*Certificate, bool) {
 	return v.from.certificate(int(v.index)), true
 }
 
-// convict stores evidence of this peer's own, if there is room.
+// addOwnEvidence stores evidence that this Board has found, if there is room.
 func (b *Board) addOwnEvidence(e *Evidence) {
 	if b.AddEvidence(e) == nil {
 		b.ownEvidence = append(b.ownEvidence, e)
 	}
 }
 
-// AddEvidence stores evidence. It returns [ErrKnown] if the offence is known,
-// [ErrBusy] if the limits leave no room for another conviction of the offender.
+// AddEvidence stores a proof of equivocation. It returns [ErrKnown] if the offence is known, and [ErrBusy] if the
+// limits allow no more proofs against the offender.
 func (b *Board) AddEvidence(e *Evidence) error {
 	key := e.Key()
 	if _, known := b.evidence[key]; known {
@@ -290,7 +285,7 @@ func (b *Board) AddEvidence(e *Evidence) error {
 	return nil
 }
 
-// Evidence returns all convictions, in the order of their keys.
+// Evidence returns all proofs of equivocation, ordered by key.
 func (b *Board) Evidence() []*Evidence {
 	out := make([]*Evidence, 0, len(b.evidence))
 	for _, key := range slices.SortedFunc(maps.Keys(b.evidence), common.Hash.Cmp) {
@@ -299,16 +294,15 @@ func (b *Board) Evidence() []*Evidence {
 	return out
 }
 
-// TakeProven returns the evidence that the Board itself put together since the
-// last call. Its owner tells the network.
+// TakeProven returns the evidence that the Board itself has found since the last call. The caller publishes it.
 func (b *Board) TakeProven() []*Evidence {
 	out := b.ownEvidence
 	b.ownEvidence = nil
 	return out
 }
 
-// AddHead stores a member's view of its node. It returns [ErrKnown] if the view
-// held is as new: heights never go back, and at one height a later now wins.
+// AddHead stores a validator's view of the chain. It returns [ErrKnown] if the stored view is at least as new. Views
+// are ordered by finalized height, then by time, then by height.
 func (b *Board) AddHead(h *Head) error {
 	key := signerKey{h.CommitteeID(), h.Signer()}
 	if held, ok := b.heads[key]; ok {
@@ -323,7 +317,7 @@ func (b *Board) AddHead(h *Head) error {
 	return nil
 }
 
-// Heads returns the newest view of each member of a committee, by signer index.
+// Heads returns the newest view of each validator of a committee, ordered by signer index.
 func (b *Board) Heads(committee common.Hash) []*Head {
 	var out []*Head
 	for key, h := range b.heads {

@@ -7,9 +7,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Certificate is a verified, portable vote of one member for one payment: the
-// member's root signature with the Merkle path to the payment's leaf.
-// Immutable; safe for concurrent use.
+// Certificate is one validator's verified, portable vote for one payment: the signature of a batch's root, with the
+// Merkle path to the payment's leaf. Immutable; safe for concurrent use.
 type Certificate struct {
 	committee *Committee
 	id        ID
@@ -25,7 +24,6 @@ type certificateBody struct {
 	Signature [ed25519.SignatureSize]byte
 }
 
-// appendTo appends the bytes of a certificate.
 func (b *certificateBody) appendTo(dst []byte) []byte {
 	path := 33 * len(b.Path)
 	size := rlp.IntSize(b.Signer) + rlp.IntSize(b.Index) + rlp.IntSize(b.Count) + int(rlp.ListSize(uint64(path))) + 66
@@ -34,7 +32,7 @@ func (b *certificateBody) appendTo(dst []byte) []byte {
 	return appendString(appendHashes(dst, b.Path), b.Signature[:])
 }
 
-// decode reads what appendTo writes, and nothing else.
+// decode accepts only the encoding that appendTo writes.
 func (b *certificateBody) decode(raw []byte) error {
 	l := readList(raw)
 	b.Signer, b.Index, b.Count = l.uint(), l.uint(), l.uint()
@@ -79,23 +77,23 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, sigs *sigCache
 	return &Certificate{c, id, body}, nil
 }
 
-// ID is the payment voted for.
+// ID returns the id of the payment.
 func (c *Certificate) ID() ID { return c.id }
 
-// CommitteeID names the committee whose member voted.
+// CommitteeID returns the id of the signer's committee.
 func (c *Certificate) CommitteeID() common.Hash { return c.committee.ID() }
 
-// Signer is the member's index.
+// Signer returns the validator's signer index.
 func (c *Certificate) Signer() int { return int(c.body.Signer) }
 
-// Root is the Merkle root that the member signed.
+// Root returns the Merkle root that the validator signed.
 func (c *Certificate) Root() common.Hash {
-	root, _ := c.committee.traits.merkle.fold(c.id, c.body.Index, c.body.Count, c.body.Path) // it was verified
+	root, _ := c.committee.traits.merkle.fold(c.id, c.body.Index, c.body.Count, c.body.Path) // the path was verified
 	return root
 }
 
-// Proof is what proves the vote to who knows the payment and the member: the payment's place in a batch of count, the
-// hashes beside the way up to the root, and the signature. Do not modify.
+// Proof returns the parts that prove the vote: the payment's index in a batch of count votes, its Merkle path, and the
+// signature. Do not modify path.
 func (c *Certificate) Proof() (index, count uint64, path []common.Hash, signature [ed25519.SignatureSize]byte) {
 	return c.body.Index, c.body.Count, c.body.Path, c.body.Signature
 }

@@ -10,48 +10,46 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// LaneKind says how a lane's nonce key is made and how it settles (section 1).
+// LaneKind determines how a lane's nonce key is derived and how its payments settle (section 1).
 type LaneKind uint64
 
 const (
-	// PaymentLane is an ordinary user nonce key: Tempo T4 and later.
+	// PaymentLane uses an ordinary user nonce key. It requires Tempo T4 or later.
 	PaymentLane LaneKind = 0
-	// SubBlockLane is a key with the sub-block prefix: Tempo before T4. It
-	// settles only through the node of the lane's home member.
+	// SubBlockLane uses a nonce key with the sub-block prefix, for Tempo before T4. Its payments settle only through
+	// the node of the lane's home validator.
 	SubBlockLane LaneKind = 1
-	// VaultLane is an account in a vault, a contract that holds the money: see vault.go.
+	// VaultLane is an account in a vault, a contract that holds the money (section 11).
 	VaultLane LaneKind = 2
 )
 
 // Member is one validator of a committee.
 type Member struct {
-	Key     [ed25519.PublicKeySize]byte // Ed25519 key of its votes
+	Key     [ed25519.PublicKeySize]byte // Ed25519 vote key
 	Weight  uint64                      // 1 to 2^32
-	NodeKey [32]byte                    // its Tempo consensus key; zeros in a PaymentLane committee, [VaultVoter] in a VaultLane one
+	NodeKey [32]byte                    // Tempo consensus key in a SubBlockLane, [VaultVoter] in a VaultLane, zero in a PaymentLane
 }
 
-// Committee is the set of validators of one epoch. It votes on chain time from
-// Start until End, both in seconds. The quorum is computed from the members and
-// read from nowhere else. Immutable; safe for concurrent use.
+// Committee is the set of validators of one epoch. It votes from chain time Start until End, both in seconds. The
+// quorum is always computed from the members. Immutable; safe for concurrent use.
 type Committee struct {
 	id     common.Hash
 	body   committeeBody
 	scheme scheme
 	traits *traits
-	domain common.Hash // of EIP-712, in a vault
+	domain common.Hash // EIP-712 domain separator, in a vault
 	total  uint64
 	quorum uint64
 	index  map[[ed25519.PublicKeySize]byte]int
 }
 
-// Gas is what the chain transactions of a committee's payments have, beside the max_fee that each
-// names. Payers sign it. Its field order is the RLP order.
+// Gas holds the gas settings of a committee's payments, other than each payment's max_fee. Payers sign them. The field
+// order is the RLP order.
 type Gas struct {
-	Tip   uint256.Int // most above the base fee, in attodollars per gas; below 2^128
+	Tip   uint256.Int // priority fee in attodollars per gas; below 2^128
 	Limit uint64
 }
 
-// usualGas is that of committees which name none.
 var defaultGas = Gas{Limit: PaymentGas}
 
 // committeeBody is the RLP form of a committee.
@@ -62,11 +60,11 @@ type committeeBody struct {
 	End      uint64
 	LaneKind LaneKind
 	Members  []Member
-	Terms    *terms `rlp:"optional"` // nil for the usual ones
+	Terms    *terms `rlp:"optional"` // nil for the default terms
 }
 
-// NewCommittee checks and builds a committee. Members must ascend strictly by
-// key. For a [VaultLane] there is [NewVaultCommittee].
+// NewCommittee validates and builds a committee. Members must be sorted by key, without duplicates. For a [VaultLane],
+// use [NewVaultCommittee].
 func NewCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Member) (*Committee, error) {
 	s, ok := map[LaneKind]scheme{PaymentLane: accountScheme{}, SubBlockLane: subBlockScheme{}}[kind]
 	if !ok {
@@ -84,7 +82,7 @@ func NewCommittee(chainID, epoch, start, end uint64, kind LaneKind, members []Me
 	return c.withTerms(defaultTerms)
 }
 
-// newCommittee does so without an id.
+// newCommittee applies the checks that all schemes share. The result has no id until withTerms is called.
 func newCommittee(s scheme, body committeeBody) (*Committee, error) {
 	members := slices.Clone(body.Members)
 	body.Members = members
@@ -112,29 +110,28 @@ func newCommittee(s scheme, body committeeBody) (*Committee, error) {
 	return c, nil
 }
 
-// QuorumOf is the weight that more than two thirds of total need:
-// floor(2·total/3)+1.
+// QuorumOf returns the smallest weight that is more than two thirds of total: floor(2·total/3)+1.
 func QuorumOf(total uint64) uint64 { return 2*total/3 + 1 }
 
-// ID is H("allegro/v1/committee", rlp).
+// ID returns the committee's id: H("allegro/v1/committee", rlp) or, in a vault, the hash that the contract computes.
 func (c *Committee) ID() common.Hash { return c.id }
 
-// ChainID is the id of the chain that payments settle on.
+// ChainID returns the id of the chain that payments settle on.
 func (c *Committee) ChainID() uint64 { return c.body.ChainID }
 
-// Epoch numbers the committees of a network.
+// Epoch returns the committee's number within its network.
 func (c *Committee) Epoch() uint64 { return c.body.Epoch }
 
-// Start is the chain time, in seconds, from which the committee votes.
+// Start returns the chain time, in seconds, from which the committee votes.
 func (c *Committee) Start() uint64 { return c.body.Start }
 
-// End is the chain time, in seconds, that no payment of the committee outlives.
+// End returns the chain time, in seconds, that no payment of the committee outlives.
 func (c *Committee) End() uint64 { return c.body.End }
 
-// LaneKind is the kind of the committee's lanes.
+// LaneKind returns the kind of the committee's lanes.
 func (c *Committee) LaneKind() LaneKind { return c.body.LaneKind }
 
-// Len is the number of members.
+// Len returns the number of members.
 func (c *Committee) Len() int { return len(c.body.Members) }
 
 // Member returns the member at a signer index.
@@ -146,10 +143,10 @@ func (c *Committee) Key(i int) ed25519.PublicKey { return c.body.Members[i].Key[
 // Weight returns the weight of the member at a signer index.
 func (c *Committee) Weight(i int) uint64 { return c.body.Members[i].Weight }
 
-// Total is the weight of all members.
+// Total returns the total weight of all members.
 func (c *Committee) Total() uint64 { return c.total }
 
-// Quorum is the weight a QC needs.
+// Quorum returns the weight that a QC requires.
 func (c *Committee) Quorum() uint64 { return c.quorum }
 
 // Index returns the signer index of a vote key.
@@ -161,12 +158,12 @@ func (c *Committee) Index(key ed25519.PublicKey) (int, bool) {
 	return i, ok
 }
 
-// verify reports whether sig is member i's signature over digest.
+// verify reports whether sig is validator i's Ed25519 signature of digest.
 func (c *Committee) verify(i int, digest common.Hash, sig []byte) bool {
 	return ed25519.Verify(c.Key(i), digest[:], sig)
 }
 
-// signer checks a signer index that came off the wire.
+// signer validates an untrusted signer index.
 func (c *Committee) signer(i uint64) (int, error) {
 	if i >= uint64(c.Len()) {
 		return 0, invalid("signer %d is not in committee %s of %d members", i, short(c.id), c.Len())
@@ -174,5 +171,5 @@ func (c *Committee) signer(i uint64) (int, error) {
 	return int(i), nil
 }
 
-// short is the beginning of a hash, for error texts.
+// short abbreviates a hash for error messages.
 func short(h common.Hash) string { return fmt.Sprintf("0x%x…", h[:4]) }

@@ -6,65 +6,69 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxStrangers bounds the approvals of accounts that sponsor no member of the committee in office. They
-// may be future members, or anybody who pays the fee for it.
+// maxOutsiders bounds the stored approvals from accounts that are not sponsors of the active committee. They may belong
+// to future validators, or to anybody who pays the gas.
 const maxOutsiders = 4096
 
-// Approval is an operator's word for a proposal: a payment of his sponsor account to [ApprovalAddress].
+// Approval is an operator's vote for a proposal: a transfer from the operator's sponsor account to [ApprovalAddress].
 type Approval struct {
 	Sponsor  common.Address
 	Proposal common.Hash
 }
 
-// ApprovalAddress is the account to which the operators of a committee send the hashes of proposals.
+// ApprovalAddress returns the account to which a committee's operators send the hashes of the proposals that they
+// approve.
 func ApprovalAddress(committee common.Hash) common.Address {
 	h := H(tagApproval, committee[:])
 	return common.Address(h[12:])
 }
 
-// Election finds out which successor the operators of a committee choose, from the approvals in the final
-// blocks of its office alone: who reads the same blocks finds the same. Not safe for concurrent use.
+// Election determines the successor that a committee's operators choose. Its only input is the approvals in the
+// finalized blocks of the committee's epoch, so all peers that read the same blocks get the same result. Not safe for
+// concurrent use.
 type Election struct {
 	committee *Committee
-	sponsors  []common.Address // of its members, by signer index
+	sponsors  []common.Address // by signer index
 	maxLife   uint64
 	state     ElectionState
 }
 
-// ElectionState is what an election has found out, to be stored.
+// ElectionState is the persistent state of an election.
 type ElectionState struct {
-	Approvals []Approval    // the last one of each account, the oldest first
-	Void      []common.Hash // proposals that had their quorum too late
-	Chosen    []byte        // the proposal that stands; empty: none
+	Approvals []Approval    // the latest of each account, the oldest first
+	Void      []common.Hash // proposals that reached their quorum too late or were superseded
+	Chosen    []byte        // the encoded proposal that is currently chosen, if any
 }
 
-// NewElection returns the election of a committee's successor with what was found out before. sponsors are
-// those of its members, by signer index. maxLife is the network's.
+// NewElection resumes the election of a committee's successor from a stored state. sponsors are the committee's
+// sponsors by signer index, and maxLife is the network's [Rules.MaxLife].
 func NewElection(c *Committee, sponsors []common.Address, maxLife uint64, state ElectionState) *Election {
 	return &Election{c, sponsors, maxLife, state}
 }
 
-// State is what to store. Do not modify.
+// State returns the state to persist. Do not modify.
 func (e *Election) State() ElectionState { return e.state }
 
-// Chosen is the proposal that stands, nil if there is none.
+// Chosen returns the currently chosen proposal, or nil.
 func (e *Election) Chosen() *Proposal {
 	if len(e.state.Chosen) == 0 {
 		return nil
 	}
 	p, err := decodeProposal(e.state.Chosen)
 	if err != nil {
-		return nil // it was verified when it was chosen
+		return nil // unreachable: it was verified when it was chosen
 	}
 	return p
 }
 
-// Read takes in the approvals of the next final block that has some, in their order. proposal returns what a
-// hash stands for, nil if it is not known. If the members stand by an unknown one nothing is taken in: lacking is
-// its hash, and no decision may rely on this block before it is known.
+// Read processes, in order, the approvals of the next finalized block that has any, and returns a newly chosen
+// proposal. The function proposal looks up a hash, and returns nil if it is unknown.
+//
+// If a quorum approves an unknown proposal, Read changes nothing and returns its hash as missing. No decision may rely
+// on this block until the proposal is known.
 func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.Hash) *Proposal) (chosen *Proposal, missing common.Hash) {
 	if p := e.Chosen(); p != nil && time >= p.committee.Start() {
-		return nil, common.Hash{} // the office is over, and members may have signed for that successor
+		return nil, common.Hash{} // the epoch is over, and validators may have signed for that successor
 	}
 	next := slices.Clone(e.state.Approvals)
 	for _, a := range approvals {
@@ -91,15 +95,15 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 	if slices.Equal(e.state.Chosen, p.raw) {
 		return nil, common.Hash{}
 	}
-	if before := e.Chosen(); before != nil { // what was given up stays so
+	if before := e.Chosen(); before != nil { // a superseded proposal cannot be chosen again
 		e.state.Void = append(slices.Clone(e.state.Void), before.hash)
 	}
 	e.state.Chosen = p.raw
 	return p, common.Hash{}
 }
 
-// forgetStrangers drops the oldest approvals of accounts that sponsor no member, if there are too many. All
-// members drop the same ones.
+// dropOutsiders drops the oldest approvals beyond maxOutsiders from accounts that are not sponsors. All validators drop
+// the same ones.
 func (e *Election) dropOutsiders(approvals []Approval) []Approval {
 	outsiders := 0
 	for _, a := range approvals {
@@ -119,7 +123,7 @@ func (e *Election) dropOutsiders(approvals []Approval) []Approval {
 	})
 }
 
-// quorumOf returns the proposal that a quorum of the members stands by.
+// quorumOf returns the proposal that a quorum of the active committee approves.
 func (e *Election) quorumOf(approvals []Approval) (common.Hash, bool) {
 	seen := make(map[common.Hash]bool)
 	for _, a := range approvals {
@@ -134,7 +138,6 @@ func (e *Election) quorumOf(approvals []Approval) (common.Hash, bool) {
 	return common.Hash{}, false
 }
 
-// standsBy reports whether members that weigh a quorum of a committee approve of a proposal.
 func approvedByQuorum(c *Committee, sponsor func(signer int) common.Address, approvals []Approval, hash common.Hash) bool {
 	approved := make(map[common.Address]bool)
 	for _, a := range approvals {

@@ -14,27 +14,27 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Envelope is what a payer authorises (section 1). Its field order is the RLP
-// order. Times are chain seconds, amounts token units.
+// Envelope holds the fields of a payment that the payer signs (section 1). The field order is the RLP order. Times are
+// chain seconds, and amounts are token units.
 type Envelope struct {
 	ChainID     uint64
 	CommitteeID common.Hash
 	Asset       common.Address
 	Sender      common.Address
-	Seq         uint64      // position in the lane and 2D nonce of the chain transaction
+	Seq         uint64      // slot in the lane, and 2D nonce of the chain transaction
 	Prev        common.Hash // position(Seq-1), the lane's genesis, or a restart
 	Recipient   common.Address
 	Amount      uint256.Int // below 2^128
 	MaxFee      uint256.Int // attodollars per gas, below 2^128
-	Parents     []ID        // payments whose credit this one relies on, strictly ascending
+	Parents     []ID        // incoming payments that fund this one, strictly ascending
 	ValidBefore uint64      // the chain refuses the payment from this time on
 	Restart     uint64      // generation: 0, or the time of the restart that opened it
-	Note        common.Hash // [NoteHash] of the payer's text
-	Payout      bool        `rlp:"optional"` // to the payee's own account, out of the vault that the money is in
+	Note        common.Hash // [NoteHash] of the payer's note
+	Payout      bool        `rlp:"optional"` // pay out of the vault, to the payee's ordinary account
 	Fee         uint256.Int `rlp:"optional"` // debited in addition to Amount; see [Fees]
 }
 
-// NoteHash is a note as a payment carries it: its SHA-256, or zeros for an empty one.
+// NoteHash returns the hash of a note that a payment carries: its SHA-256, or zero for an empty note.
 func NoteHash(note string) common.Hash {
 	if note == "" {
 		return common.Hash{}
@@ -42,7 +42,7 @@ func NoteHash(note string) common.Hash {
 	return sha256.Sum256([]byte(note))
 }
 
-// ID is H("allegro/v1/tx", rlp(envelope)), the tx id where money is in ordinary accounts; see [Committee.TxID].
+// ID returns H("allegro/v1/tx", rlp(envelope)), which is the tx id in ordinary accounts. See also [Committee.TxID].
 func (e *Envelope) ID() ID {
 	var buf [maxEnvelope]byte
 	return H(tagTx, e.appendTo(buf[:0]))
@@ -51,8 +51,7 @@ func (e *Envelope) ID() ID {
 // Encode returns the envelope's RLP, which a wallet hashes to the tx id.
 func (e *Envelope) Encode() []byte { return e.appendTo(make([]byte, 0, maxEnvelope)) }
 
-// ParseEnvelope decodes an envelope. It says nothing about whether a payment of it
-// would be valid: see [Rules.CheckEnvelope] and [Rules.NewTx].
+// ParseEnvelope decodes an envelope. It does not validate it: see [Rules.CheckEnvelope] and [Rules.NewTx].
 func ParseEnvelope(raw []byte) (Envelope, error) {
 	var e Envelope
 	if err := e.decode(raw); err != nil {
@@ -61,11 +60,10 @@ func ParseEnvelope(raw []byte) (Envelope, error) {
 	return e, nil
 }
 
-// maxEnvelope is the most bytes that a valid envelope takes: eight parents of 33 bytes,
-// 294 for the other fields, and the headers of two lists.
+// maxEnvelope is the size of the largest valid envelope: eight parents of 33 bytes, the other fields, and two list
+// headers.
 const maxEnvelope = 577
 
-// appendTo appends the envelope's RLP.
 func (e *Envelope) appendTo(dst []byte) []byte {
 	var buf [maxEnvelope]byte
 	b := rlp.AppendUint64(buf[:0], e.ChainID)
@@ -92,7 +90,7 @@ func (e *Envelope) appendTo(dst []byte) []byte {
 	return append(appendList(dst, len(b)), b...)
 }
 
-// decode reads the RLP that appendTo writes, and nothing else.
+// decode accepts only the encoding that appendTo writes.
 func (e *Envelope) decode(raw []byte) error {
 	r := readList(raw)
 	e.ChainID = r.uint()
@@ -129,12 +127,12 @@ func (e *Envelope) decode(raw []byte) error {
 	return r.end()
 }
 
-// Lane is the lane the payment stands in.
+// Lane returns the payment's lane.
 func (e *Envelope) Lane() Lane { return Lane{e.ChainID, e.Asset, e.Sender} }
 
-// Transaction is the unsigned Tempo transaction that settles the payment. Every
-// peer rebuilds it from the envelope; its sign hash is what the payer signs, and
-// its memo names the tx id, so that one signature binds both.
+// Transaction returns the unsigned Tempo transaction that settles the payment. Every peer rebuilds it from the
+// envelope. The payer signs its sign hash, and its memo is the tx id, so one signature covers both the transaction and
+// the envelope.
 func (e *Envelope) Transaction(c *Committee) *tx76.Transaction {
 	asset, gas := e.Asset, c.Gas()
 	calls := []tx76.Call{{To: &asset, Input: appendTransferWithMemo(make([]byte, 0, 4+3*32), e.Recipient, &e.Amount, e.ID())}}
@@ -154,8 +152,8 @@ func (e *Envelope) Transaction(c *Committee) *tx76.Transaction {
 	}
 }
 
-// signHash is the sign hash of [Envelope.Transaction], whose tx id the caller knows. Every
-// payment is hashed at every peer, so the encoding is written out here.
+// transactionHash returns the sign hash of [Envelope.Transaction], given the tx id. Every peer hashes every payment, so
+// the encoding is written by hand for speed.
 func (e *Envelope) transactionHash(id ID, c *Committee) common.Hash {
 	var buf [512]byte
 	gas, nonceKey := c.Gas(), e.Lane().NonceKey(c)
@@ -163,7 +161,7 @@ func (e *Envelope) transactionHash(id ID, c *Committee) common.Hash {
 	b = appendUint256(b, &gas.Tip)
 	b = appendUint256(b, &e.MaxFee)
 	b = rlp.AppendUint64(b, gas.Limit)
-	const call = 1 + 20 + 1 + 2 + 100 // the token, no value, and the transfer
+	const call = 1 + 20 + 1 + 2 + 100 // the token, a zero value, and the call data
 	const feeCall = 1 + 20 + 1 + 2 + 68
 	calls := byte(call + 2)
 	if !e.Fee.IsZero() {
@@ -181,7 +179,7 @@ func (e *Envelope) transactionHash(id ID, c *Committee) common.Hash {
 	b = appendUint256(b, &nonceKey)
 	b = rlp.AppendUint64(b, e.Seq)
 	b = rlp.AppendUint64(b, e.ValidBefore)
-	b = append(b, 0x80, 0x80, 0x00, 0xc0) // no valid_after; a sponsor, with a token of its choice; no authorizations
+	b = append(b, 0x80, 0x80, 0x00, 0xc0) // no valid_after; sponsored, in the sponsor's choice of token; no authorizations
 	var header [4]byte
 	return crypto.Keccak256Hash(appendList(append(header[:0], tx76.Type), len(b)), b)
 }
@@ -194,15 +192,14 @@ func appendTransferWithMemo(dst []byte, to common.Address, amount *uint256.Int, 
 	return append(dst, memo[:]...)
 }
 
-// Prefixes and infixes of recipients that Tempo never credits (TIP-20,
-// TIP-1022): a transfer to a token reverts, a virtual address credits another
-// account.
+// Patterns of recipients that Tempo never credits (TIP-20, TIP-1022): a transfer to a token reverts, and a virtual
+// address credits another account.
 var (
 	tip20Prefix  = []byte{0x20, 0xc0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 	virtualInfix = bytes.Repeat([]byte{0xfd}, 10)
 )
 
-// check applies the rules of form that hold on every network.
+// check applies the format rules, which do not depend on the network file.
 func (e *Envelope) check(c *Committee) error {
 	debit := e.Debit()
 	switch {
@@ -226,7 +223,7 @@ func (e *Envelope) check(c *Committee) error {
 		return err
 	case e.ValidBefore == 0:
 		return invalid("valid_before is 0: a payment needs an expiry")
-	case e.Recipient == e.Sender && !e.Payout: // who pays out to itself takes money out of the vault
+	case e.Recipient == e.Sender && !e.Payout: // a payout to oneself is a withdrawal from the vault
 		return invalid("recipient %s is the sender", e.Recipient)
 	case len(e.Parents) > MaxParents:
 		return invalid("%d parents: at most %d can be cited", len(e.Parents), MaxParents)

@@ -8,31 +8,31 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// offices say which committees there are, and until when the payments of each may live. They are replaced
-// as a whole and never changed.
+// epochs holds the known committees and the times at which their epochs end. It is replaced as a whole and never
+// modified.
 type epochs struct {
 	committees  []*Committee // by epoch, ascending
 	byID        map[common.Hash]*Committee
-	sponsors    map[common.Address]bool // accounts of the members' sponsors, which may not pay
-	replacedAt  map[common.Hash]uint64  // when a successor takes over, if that is before the committee's end
-	successions []*Succession           // those that led here from the last committee of the network file
+	sponsors    map[common.Address]bool // the validators' sponsor accounts, which may not pay
+	replacedAt  map[common.Hash]uint64  // start of each committee's chosen successor
+	successions []*Succession           // from the network file's last committee to the newest one
 }
 
-// Committee returns the committee of an id.
+// Committee returns the committee with the given id.
 func (r *Rules) Committee(id common.Hash) (*Committee, bool) {
 	c, ok := r.epochs.Load().byID[id]
 	return c, ok
 }
 
-// Committees returns the committees by epoch, ascending. Do not modify. There are more once a successor has
-// taken office: ask again rather than keep them.
+// Committees returns the committees in ascending order of epoch. Do not modify. The list grows when a successor becomes
+// active, so do not cache it.
 func (r *Rules) Committees() []*Committee { return r.epochs.Load().committees }
 
-// Successions returns those that led from the last committee of the network file to the newest one. Do not modify.
+// Successions returns the successions from the network file's last committee to the newest one. Do not modify.
 func (r *Rules) Successions() []*Succession { return r.epochs.Load().successions }
 
-// CommitteeAt returns the committee that votes at chain time t: the last one
-// that has started, or the first one before any has.
+// CommitteeAt returns the committee that votes at chain time t: the last one that has started, or the first if none
+// has.
 func (r *Rules) CommitteeAt(t uint64) *Committee {
 	committees := r.Committees()
 	at := committees[0]
@@ -44,14 +44,14 @@ func (r *Rules) CommitteeAt(t uint64) *Committee {
 	return at
 }
 
-// Relieved is when the successor of a committee takes office, if one was chosen.
+// Relieved returns the chain time at which a committee's successor becomes active, if one was chosen.
 func (r *Rules) Relieved(c *Committee) (at uint64, chosen bool) {
 	at, chosen = r.epochs.Load().replacedAt[c.ID()]
 	return at, chosen
 }
 
-// End is the chain time that no payment of a committee outlives: its end, or the beginning of its successor's
-// office if that comes first.
+// End returns the chain time that no payment of a committee may outlive: the committee's end, or its successor's start
+// if that is earlier.
 func (r *Rules) End(c *Committee) uint64 {
 	if at, relieved := r.Relieved(c); relieved {
 		return min(at, c.End())
@@ -59,8 +59,8 @@ func (r *Rules) End(c *Committee) uint64 {
 	return c.End()
 }
 
-// Relieve notes that a successor was chosen which takes office at a chain time; 0: none is. What is chosen can
-// change until then, and nothing changes it once the successor is in office.
+// Relieve records that the chosen successor of c becomes active at the given chain time; 0 means that none is chosen.
+// The choice can change until that time. Relieve has no effect once the successor was added with [Rules.Succeed].
 func (r *Rules) Relieve(c *Committee, at uint64) {
 	r.epochsMu.Lock()
 	defer r.epochsMu.Unlock()
@@ -78,7 +78,7 @@ func (r *Rules) Relieve(c *Committee, at uint64) {
 	r.epochs.Store(&next)
 }
 
-// Succeed adds the committee that has followed the last one.
+// Succeed adds the successor of the last committee.
 func (r *Rules) Succeed(s *Succession) error {
 	r.epochsMu.Lock()
 	defer r.epochsMu.Unlock()
@@ -102,9 +102,9 @@ func (r *Rules) Succeed(s *Succession) error {
 	return nil
 }
 
-// LeastLeft is the least time to go of a payment of a committee that lives until a chain time, when it is signed.
-// One that ends with the office of its committee, since a successor takes over, needs no more than the chain
-// does: else nobody could pay for MinSettle before each change.
+// LeastLeft returns the minimum remaining lifetime, at the time of voting, of a payment that expires at the given chain
+// time. That is MinSettle, except for a payment that expires exactly when the successor starts, which needs only
+// LeastSettle. Without this exception nobody could pay for MinSettle seconds before each committee change.
 func (r *Rules) LeastLeft(c *Committee, expiry uint64) uint64 {
 	if at, relieved := r.Relieved(c); relieved && expiry == at {
 		return r.cfg.LeastSettle

@@ -5,24 +5,22 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// EvidenceKind says who is convicted.
+// EvidenceKind identifies the party that equivocated.
 type EvidenceKind uint64
 
 const (
-	// PayerEvidence convicts a payer of signing two payments for one slot.
+	// PayerEvidence proves that a payer signed two payments for one slot.
 	PayerEvidence EvidenceKind = 0
-	// ValidatorEvidence convicts a member of voting for two payments of one slot
-	// and generation.
+	// ValidatorEvidence proves that a validator voted for two payments of one slot and generation.
 	ValidatorEvidence EvidenceKind = 1
 )
 
-// Evidence is verified proof of an equivocation (section 1). No honest peer is
-// ever convicted: a lawful restart releases the slot, and votes in different
-// generations are lawful. Immutable; safe for concurrent use.
+// Evidence is a verified proof of equivocation (section 1). It never accuses an honest peer: a valid restart releases
+// the slot, and votes in different generations do not conflict. Immutable; safe for concurrent use.
 type Evidence struct {
 	kind   EvidenceKind
 	a, b   *Tx
-	signer int // of ValidatorEvidence
+	signer int // set for ValidatorEvidence
 	raw    []byte
 }
 
@@ -49,8 +47,8 @@ func NewPayerEvidence(a, b *Tx) (*Evidence, error) {
 	return verifyPayerEvidence(a, b, encode(&body))
 }
 
-// NewValidatorEvidence returns the proof that a member voted for both payments,
-// or an InvalidFormat error if that is no offence.
+// NewValidatorEvidence returns the proof that a validator voted for both payments, or an InvalidFormat error if the
+// votes do not conflict.
 func NewValidatorEvidence(a *Tx, voteA *Batch, b *Tx, voteB *Batch) (*Evidence, error) {
 	if a.id.Cmp(b.id) > 0 {
 		a, voteA, b, voteB = b, voteB, a, voteA
@@ -108,7 +106,7 @@ func (r *Rules) parseVote(raw []byte) (*Tx, *Batch, error) {
 	return tx, batch, err
 }
 
-// verifyPayerEvidence checks that no lawful restart lies between a and b.
+// verifyPayerEvidence checks that a and b conflict, with no valid restart between them.
 func verifyPayerEvidence(a, b *Tx, raw []byte) (*Evidence, error) {
 	if err := sameSlot(a, b); err != nil {
 		return nil, err
@@ -138,7 +136,6 @@ func verifyValidatorEvidence(a *Tx, voteA *Batch, b *Tx, voteB *Batch, raw []byt
 	return &Evidence{kind: ValidatorEvidence, a: a, b: b, raw: raw, signer: voteA.signer}, nil
 }
 
-// sameSlot checks what both kinds need: two payments, one slot, one committee.
 func sameSlot(a, b *Tx) error {
 	if a.id == b.id || a.lane != b.lane || a.env.Seq != b.env.Seq || a.env.CommitteeID != b.env.CommitteeID {
 		return invalid("evidence: requires two different payments with the same slot and committee")
@@ -146,20 +143,19 @@ func sameSlot(a, b *Tx) error {
 	return nil
 }
 
-// Kind says who is convicted.
+// Kind returns the kind of party that equivocated.
 func (e *Evidence) Kind() EvidenceKind { return e.kind }
 
-// Payments are the two payments of one slot.
+// Payments returns the two conflicting payments.
 func (e *Evidence) Payments() (a, b *Tx) { return e.a, e.b }
 
-// CommitteeID names the committee of both payments.
+// CommitteeID returns the id of both payments' committee.
 func (e *Evidence) CommitteeID() common.Hash { return e.a.CommitteeID() }
 
-// Signer is the index of the convicted member of ValidatorEvidence.
+// Signer returns the signer index of the accused validator. It reports false for PayerEvidence.
 func (e *Evidence) Signer() (int, bool) { return e.signer, e.kind == ValidatorEvidence }
 
-// Key identifies the offence, whatever bytes prove it: one conviction per
-// offender and slot is enough.
+// Key identifies the offence, independent of the bytes that prove it. One proof per offender and slot is enough.
 func (e *Evidence) Key() common.Hash {
 	return H(tagOffence, encode([]any{uint64(e.kind), uint64(e.signer), e.a.lane, e.a.env.Seq, e.a.env.CommitteeID}))
 }

@@ -9,21 +9,20 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// Excerpt is a part of a member's batch: the votes for some of its payments, with what
-// proves that the member signed them. A wallet is told of its own payments with it,
-// however large the batch is. Immutable; safe for concurrent use.
+// Excerpt is a part of a validator's batch: the votes for some of its payments, with a Merkle proof and the signature.
+// It lets a wallet receive the votes for its own payments without the whole batch. Immutable; safe for concurrent use.
 type Excerpt struct {
 	committee *Committee
 	signer    int
 	count     int      // votes in the whole batch
 	indexes   []uint16 // in the batch, ascending
-	ids       []ID     // at those places
+	ids       []ID     // at those indexes
 	proof     []common.Hash
 	signature [ed25519.SignatureSize]byte
-	tree      weakCache[partialTree] // what certificates are made from
+	tree      weakCache[partialTree] // for building certificates
 }
 
-// Excerpt returns the votes at some places of the batch, which ascend strictly.
+// Excerpt returns the votes at the given indexes of the batch, which must be strictly ascending.
 func (b *Batch) Excerpt(indexes []int) *Excerpt {
 	x := &Excerpt{committee: b.committee, signer: b.signer, count: len(b.ids), signature: b.signature}
 	for _, i := range indexes {
@@ -34,8 +33,8 @@ func (b *Batch) Excerpt(indexes []int) *Excerpt {
 	return x
 }
 
-// Encode returns the bytes [committee_id32, signer_index, count, places, ids, proof,
-// signature64]: two bytes a place, 32 an id and a hash of the proof.
+// Encode returns the RLP list [committee_id32, signer_index, count, indexes, ids, proof, signature64]. Each index takes
+// two bytes, and each id or proof hash 32.
 func (x *Excerpt) Encode() []byte {
 	indexes := make([]byte, 0, 2*len(x.indexes))
 	for _, p := range x.indexes {
@@ -50,7 +49,7 @@ func (x *Excerpt) Encode() []byte {
 	return append(appendList(make([]byte, 0, len(b)+4), len(b)), b...)
 }
 
-// ParseExcerpt decodes and verifies a part of a batch.
+// ParseExcerpt decodes and verifies an excerpt.
 func (r *Rules) ParseExcerpt(raw []byte) (*Excerpt, error) { return r.parseExcerpt(raw, nil) }
 
 func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
@@ -102,19 +101,19 @@ func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	return x, nil
 }
 
-// CommitteeID names the committee whose member voted.
+// CommitteeID returns the id of the signer's committee.
 func (x *Excerpt) CommitteeID() common.Hash { return x.committee.ID() }
 
-// Signer is the member's index.
+// Signer returns the validator's signer index.
 func (x *Excerpt) Signer() int { return x.signer }
 
-// IDs are the tx ids voted for. Do not modify.
+// IDs returns the tx ids of the votes. Do not modify.
 func (x *Excerpt) IDs() []ID { return x.ids }
 
 // Certificate returns the portable vote for the i-th tx id.
 func (x *Excerpt) Certificate(i int) *Certificate {
 	b := x.tree.get(func() *partialTree {
-		b, _ := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof) // it fitted when it was verified
+		b, _ := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof) // the proof was verified
 		return b
 	})
 	return &Certificate{x.committee, x.ids[i], certificateBody{
@@ -122,8 +121,8 @@ func (x *Excerpt) Certificate(i int) *Certificate {
 	}}
 }
 
-// twigs are the nodes of a batch's Merkle tree that some leaves and a proof give, from
-// the leaves up to the root, each level ascending by place.
+// partialTree holds the nodes of a batch's Merkle tree that follow from some leaves and a proof. The levels run from
+// the leaves to the root, and each is sorted by index.
 type partialTree [][]treeNode
 
 type treeNode struct {
@@ -131,7 +130,7 @@ type treeNode struct {
 	hash  common.Hash
 }
 
-// twigs reports false if the proof has too few or too many hashes.
+// partialTree reports false if the proof has too few or too many hashes.
 func (h *merkleHasher) partialTree(indexes []uint16, ids []ID, count int, proof []common.Hash) (*partialTree, bool) {
 	level := make([]treeNode, len(ids), 2*len(ids))
 	for i, id := range ids {
@@ -173,7 +172,7 @@ func (h *merkleHasher) partialTree(indexes []uint16, ids []ID, count int, proof 
 
 func (b *partialTree) root() common.Hash { return (*b)[len(*b)-1][0].hash }
 
-// path returns the siblings from a leaf that was given up to the root.
+// path returns the siblings from one of the tree's leaves up to the root.
 func (b *partialTree) path(index int) []common.Hash {
 	path := []common.Hash{}
 	for _, level := range (*b)[:len(*b)-1] {
@@ -186,7 +185,6 @@ func (b *partialTree) path(index int) []common.Hash {
 	return path
 }
 
-// joined returns hashes as one string.
 func concatHashes(hashes []common.Hash) []byte {
 	out := make([]byte, 0, 32*len(hashes))
 	for i := range hashes {
@@ -195,7 +193,7 @@ func concatHashes(hashes []common.Hash) []byte {
 	return out
 }
 
-// split returns the hashes of one string, whose length is a multiple of 32.
+// splitHashes is the inverse of concatHashes. The length of s must be a multiple of 32.
 func splitHashes(s []byte) []common.Hash {
 	out := make([]common.Hash, len(s)/32)
 	for i := range out {

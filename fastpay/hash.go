@@ -8,12 +8,10 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// ID is a tx id: the one identity of a payment (section 1, Envelope). A QC or a
-// signature is never an identity.
+// ID is a tx id, the only identity of a payment (section 1, Envelope). A QC or a signature never identifies one.
 type ID = common.Hash
 
-// Domain tags of H. Each use of the hash has its own, so that bytes made for
-// one purpose are worthless for another.
+// Domain tags for H. Each use of the hash has its own, so that a hash for one purpose is never valid for another.
 const (
 	tagCommittee = "allegro/v1/committee"
 	tagLane      = "allegro/v1/lane"
@@ -39,7 +37,7 @@ const (
 
 // H is the protocol's hash: SHA-256(byte(len(tag)) ‖ tag ‖ parts…).
 func H(tag string, parts ...[]byte) common.Hash {
-	var short [640]byte // holds all but long envelopes, off the heap
+	var short [640]byte // keeps all but the longest inputs off the heap
 	b := append(append(short[:0], byte(len(tag))), tag...)
 	for _, p := range parts {
 		b = append(b, p...)
@@ -47,7 +45,7 @@ func H(tag string, parts ...[]byte) common.Hash {
 	return sha256.Sum256(b)
 }
 
-// encode returns the RLP of a value of this package. Such values always encode.
+// encode returns the RLP of one of this package's values, which cannot fail.
 func encode(v any) []byte {
 	b, err := rlp.EncodeToBytes(v)
 	if err != nil {
@@ -56,8 +54,7 @@ func encode(v any) []byte {
 	return b
 }
 
-// decode reads exactly one RLP value: minimal integers, exact lengths, no
-// optional field, nothing trailing.
+// decode reads exactly one canonical RLP value: minimal integers, exact lengths and no trailing bytes.
 func decode(what string, data []byte, v any) error {
 	if err := rlp.DecodeBytes(data, v); err != nil {
 		return invalid("%s is not canonical rlp: %v", what, err)
@@ -65,17 +62,15 @@ func decode(what string, data []byte, v any) error {
 	return nil
 }
 
-// TopicPrefix is the first part of a committee's gossip topics,
-// "/allegro/2/<8 hex digits>" (section 3): peers of another committee or chain
-// never meet in one topic.
+// TopicPrefix returns the prefix of a committee's gossip topics, "/allegro/2/<8 hex digits>" (section 3). Peers of
+// different committees or chains therefore never share a topic.
 func TopicPrefix(committeeID common.Hash) string {
 	h := H(tagTopic, committeeID[:])
 	return fmt.Sprintf("/allegro/2/%x", h[:4])
 }
 
-// HelloDigest is what a validator signs with Ed25519 to prove to the requester
-// of a hello that it speaks for its key on this very connection (section 3).
-// The ids are the binary peer ids.
+// HelloDigest returns the digest that a validator signs with Ed25519 to prove to the requester of a hello that it holds
+// its vote key, on this connection (section 3). requester and responder are binary peer ids.
 func HelloDigest(committeeID common.Hash, requester, responder []byte, nonce [32]byte) common.Hash {
 	return H(tagHello, encode([]any{committeeID, requester, responder, nonce}))
 }

@@ -6,18 +6,17 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// HeadView is one validator's view of its own node (section 1, Head).
+// HeadView is the state of a validator's own chain node (section 1, Head).
 type HeadView struct {
 	Height          uint64
 	Hash            common.Hash
-	Time            uint64 // the validator's now: chain seconds, see section 4
+	Time            uint64 // the validator's current chain time in seconds (section 4)
 	FinalizedHeight uint64
 	FinalizedHash   common.Hash
-	FinalizedTime   uint64 // header seconds of the finalized block
+	FinalizedTime   uint64 // timestamp of the finalized block, in seconds
 }
 
-// Head is a verified HeadView, signed by the member whose view it is.
-// Immutable; safe for concurrent use.
+// Head is a verified HeadView, signed by its validator. Immutable; safe for concurrent use.
 type Head struct {
 	committee *Committee
 	body      headBody
@@ -53,14 +52,13 @@ func (b *headBody) digest() common.Hash {
 	}))
 }
 
-// HeadDigest is what the member at index signer signs for its view.
+// HeadDigest returns the digest that the validator at index signer signs for its view.
 func HeadDigest(c *Committee, signer int, v HeadView) common.Hash {
 	body := newHeadBody(c, signer, v)
 	return body.digest()
 }
 
-// NewHead builds a Head from a view and the member's signature over
-// [HeadDigest], and verifies it.
+// NewHead builds and verifies a Head from a view and the validator's signature of [HeadDigest].
 func NewHead(c *Committee, signer int, v HeadView, signature []byte) (*Head, error) {
 	if len(signature) != ed25519.SignatureSize {
 		return nil, invalid("head signature has %d bytes: must have %d", len(signature), ed25519.SignatureSize)
@@ -100,13 +98,13 @@ func verifyHead(c *Committee, body headBody, raw []byte) (*Head, error) {
 	return &Head{c, body, raw}, nil
 }
 
-// CommitteeID names the member's committee.
+// CommitteeID returns the id of the signer's committee.
 func (h *Head) CommitteeID() common.Hash { return h.committee.ID() }
 
-// Signer is the member's index.
+// Signer returns the validator's signer index.
 func (h *Head) Signer() int { return int(h.body.Signer) }
 
-// View is what the member said.
+// View returns the view that the validator signed.
 func (h *Head) View() HeadView {
 	return HeadView{h.body.Height, h.body.Hash, h.body.Time, h.body.FinalizedHeight, h.body.FinalizedHash, h.body.FinalizedTime}
 }

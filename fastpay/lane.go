@@ -10,16 +10,15 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Lane is the one sequence of payments that an account has in a token
-// (section 1). A second lane per account would let honest validators certify
-// more than the balance (section 9a).
+// Lane is an account's only sequence of payments in a token (section 1). A second lane per account would let honest
+// validators certify more than the balance (section 9a).
 type Lane struct {
 	ChainID uint64
 	Asset   common.Address
 	Sender  common.Address
 }
 
-// ID is H("allegro/v1/lane", rlp([chain_id, asset, sender])).
+// ID returns H("allegro/v1/lane", rlp([chain_id, asset, sender])).
 func (l Lane) ID() common.Hash {
 	var buf [64]byte
 	b := rlp.AppendUint64(buf[:0], l.ChainID)
@@ -28,24 +27,23 @@ func (l Lane) ID() common.Hash {
 	return H(tagLane, append(appendList(list[:0], len(b)), b...))
 }
 
-// Genesis is the predecessor of a lane's first payment.
+// Genesis returns the predecessor of a lane's first payment.
 func (l Lane) Genesis() common.Hash {
 	id := l.ID()
 	return H(tagGenesis, id[:])
 }
 
-// Foreign is the position of slot k that a transaction outside the protocol
-// took.
+// Foreign returns the position of slot k if a transaction outside the protocol used it.
 func (l Lane) Foreign(k uint64, chainTx common.Hash) common.Hash {
 	return H(tagForeign, encode([]any{l.ID(), k, chainTx}))
 }
 
-// Restart is the predecessor that opens generation r at slot k (section 4.5).
+// Restart returns the predecessor that opens generation r at slot k (section 4.5).
 func (l Lane) Restart(k, r uint64) common.Hash {
 	return H(tagRestart, encode([]any{l.ID(), k, r}))
 }
 
-// NonceKey is the 2D nonce key of the lane's chain transactions under c.
+// NonceKey returns the 2D nonce key of the lane's chain transactions under committee c.
 func (l Lane) NonceKey(c *Committee) uint256.Int { return c.scheme.nonceKey(c, l) }
 
 // nonceKey returns a nonce key that starts with prefix and continues with a hash of the lane's chain and asset.
@@ -65,8 +63,8 @@ func (l Lane) subBlockKey(home Member) uint256.Int {
 	return l.nonceKey(prefix[:])
 }
 
-// Home is the index of the member that submits the lane's payments at the given
-// attempt: (lane_id + attempt) mod n (section 4.7).
+// Home returns the signer index of the validator that submits the lane's payments at the given attempt: (lane_id +
+// attempt) mod n (section 4.7).
 func (l Lane) Home(c *Committee, attempt uint64) int {
 	n := uint64(c.Len())
 	var rest uint64
@@ -77,9 +75,8 @@ func (l Lane) Home(c *Committee, attempt uint64) int {
 	return int((rest + attempt%n) % n)
 }
 
-// PositionOf is what an executed slot of the lane holds (section 4.1): the memo
-// if the receipt has exactly one TransferWithMemo of the asset from the sender,
-// else the foreign position.
+// PositionOf returns the position of an executed slot (section 4.1). That is the memo if the receipt has exactly one
+// TransferWithMemo of the asset from the sender, and the foreign position otherwise.
 func (l Lane) PositionOf(o *tx76.Outcome) common.Hash {
 	if t := l.memoTransfer(o); t != nil {
 		return t.Memo
@@ -104,18 +101,17 @@ func (l Lane) memoTransfer(o *tx76.Outcome) *tx76.MemoTransfer {
 	return found
 }
 
-// Account is a lane's state at one block. Tip is position(Nonce-1): the
-// predecessor that the next payment names, the lane's genesis at nonce 0.
+// Account is a lane's state at one block. Tip is position(Nonce-1), the predecessor of the next payment. At nonce 0 it
+// is the lane's genesis.
 type Account struct {
 	Balance uint256.Int // token units
 	Nonce   uint64      // next slot
 	Tip     common.Hash
-	Exiting bool // the owner has asked for all that is in a vault: nothing more is promised
+	Exiting bool // the owner has asked to exit the vault, so no further payment is promised
 }
 
-// NewAccount builds the state of a lane from what the chain says: the balance,
-// the 2D nonce, and the outcome of the transaction that used nonce-1 (nil at
-// nonce 0).
+// NewAccount builds a lane's state from its balance, its 2D nonce, and the outcome of the transaction that used nonce-1
+// (nil at nonce 0).
 func NewAccount(l Lane, balance uint256.Int, nonce uint64, last *tx76.Outcome) (Account, error) {
 	a := Account{Balance: balance, Nonce: nonce}
 	switch {

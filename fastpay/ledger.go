@@ -7,24 +7,21 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Ledger decides which payments one party may promise: a validator by voting,
-// a payer by signing. It holds that party's own promises for one committee and
-// reads everything else from a Board and a Snapshot (section 4). It is pure:
-// the caller persists a promise before anybody learns of it. Not safe for
-// concurrent use.
+// Ledger decides which payments one party may promise: a validator promises by voting, and a payer by signing. It
+// covers that party's promises for one committee, and reads everything else from a Board and a Snapshot (section 4). It
+// does no I/O: the caller must persist a promise before publishing it. Not safe for concurrent use.
 type Ledger struct {
 	board     *Board
 	committee *Committee
 }
 
-// Promise is a payment this party stands by: for a validator the vote record of
-// section 4.4.
+// Promise is a payment that this party has signed or voted for. For a validator it is the vote record of section 4.4.
 type Promise struct {
 	Tx     *Tx
-	Height uint64 // of the block the decision was pinned to
-	// QCs are those that the decision relied on, in records that hold them; see
-	// [Rules.ParsePromise]. A decision leaves them out: whoever stores evidence before it
-	// stores what relies on it has each of them once.
+	Height uint64 // of the block at which the decision was made
+	// QCs are the QCs that the decision relied on. Only stored records contain them; see [Rules.ParsePromise].
+	// [Ledger.Decide] leaves them out, because a caller that stores evidence before the promises that rely on it
+	// already has each QC.
 	QCs []*QC
 }
 
@@ -33,10 +30,10 @@ func NewLedger(board *Board, committee *Committee) *Ledger {
 	return &Ledger{board, committee}
 }
 
-// Committee is the committee whose payments the ledger decides.
+// Committee returns the committee whose payments the ledger decides.
 func (l *Ledger) Committee() *Committee { return l.committee }
 
-// Promised returns this party's promise of a payment.
+// Promised returns this party's promise for a payment.
 func (l *Ledger) Promised(id ID) (*Promise, bool) {
 	rec, ok := l.board.records[id]
 	if !ok || rec.promise == nil {
@@ -45,8 +42,7 @@ func (l *Ledger) Promised(id ID) (*Promise, bool) {
 	return rec.promise, true
 }
 
-// Record notes a promise, new or read back from disk, and protects its payment
-// and QCs on the Board.
+// Record stores a promise, either new or loaded from disk, and protects its payment and QCs from eviction.
 func (l *Ledger) Record(p *Promise) {
 	rec, _ := l.board.addTx(p.Tx, true)
 	if rec.promise != nil {
@@ -58,20 +54,20 @@ func (l *Ledger) Record(p *Promise) {
 		l.board.log = appendPromise(l.board.log, p)
 	}
 	for _, qc := range p.QCs {
-		// A QC that is held already serves as well: which one makes no difference.
+		// The only error is ErrKnown, and any QC of the payment serves equally well.
 		_ = l.board.AddQC(qc)
 	}
 }
 
-// Forget drops promises at slots that a finalized block has used, which no rule
-// asks for any more. It returns how many it dropped.
+// Forget drops the promises for slots that a finalized block has used, because no rule needs them any more. It returns
+// the number dropped.
 func (l *Ledger) Forget(laneID common.Hash, finalizedNonce uint64) int {
 	lane := l.board.lanes[laneID]
 	if lane == nil {
 		return 0
 	}
 	dropped := 0
-	// From the nonce down: below a slot whose promises are gone there are none.
+	// Walk down from the nonce. Below a slot whose promises were already dropped there are none.
 	for i, _ := lane.find(finalizedNonce); i > 0; i-- {
 		found, gone := 0, 0
 		for _, rec := range lane.slots[i-1].records {
@@ -92,8 +88,8 @@ func (l *Ledger) Forget(laneID common.Hash, finalizedNonce uint64) int {
 	return dropped
 }
 
-// Lanes returns the ids of the lanes with promises. It costs as much as there are payments
-// that are promised or certified and not final.
+// Lanes returns the ids of the lanes that have promises. Its cost is linear in the stored payments that are promised,
+// certified or final.
 func (l *Ledger) Lanes() []common.Hash {
 	var ids []common.Hash
 	seen := make(map[common.Hash]bool)
@@ -109,16 +105,15 @@ func (l *Ledger) Lanes() []common.Hash {
 	return ids
 }
 
-// Decide applies section 4.2 to a payment. now is the caller's chain time:
-// time(h) plus the seconds since it first saw the pinned block h.
+// Decide applies the voting rules of section 4.2 to a payment. now is the caller's chain time: the time of the
+// snapshot's block plus the seconds since the caller first saw that block.
 //
-// It returns the promise to persist; the one on record if the payment is
-// promised already; a [NeedError] if the snapshot lacks something; or an error
-// that wraps a [Code]. What a later block or further evidence can change is refused for
-// now; what is refused for good stays so.
+// It returns the promise to persist, or the recorded one if the payment is already promised. Otherwise it returns a
+// [NeedError] if the snapshot lacks state, or an error that wraps a [Code]. A refusal is retryable if a later block or
+// more evidence can change the decision; other refusals are permanent.
 func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if p, ok := l.Promised(tx.id); ok {
-		return p, nil // rule 1, whatever the time, generation or committee
+		return p, nil // rule 1, regardless of time, generation or committee
 	}
 	if err := l.checkCommittee(tx, snap); err != nil {
 		return nil, err
@@ -152,12 +147,12 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if account.Exiting {
 		return nil, errExiting
 	}
-	// Only now: what the rules above refuse must not cost the node a call.
+	// This comes last so that a payment which the rules above refuse causes no calls to the chain node.
 	if err := e.collectNeeds(tx); err != nil {
 		return nil, err
 	}
 	if refusal, _ := e.policy(tx); refusal != nil && l.committee.traits.policyFirst {
-		return nil, policyError(refusal) // a vault that is short voids the credits too, which would hide the reason
+		return nil, policyError(refusal) // an underfunded vault voids the credits too, and the shortfall would hide the reason
 	}
 	if err := e.checkFunds(tx, lane, below, account, now); err != nil {
 		return nil, err
@@ -171,10 +166,9 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	return &Promise{Tx: tx, Height: snap.block.Number}, nil
 }
 
-// errExiting refuses payments of an account that is about to leave its vault.
 var errExiting = refuse(InsufficientFunds, "the account has a pending exit: complete it and deposit again before paying")
 
-// checkCommittee is rule 2.
+// checkCommittee applies rule 2.
 func (l *Ledger) checkCommittee(tx *Tx, snap *Snapshot) error {
 	c := l.committee
 	switch {
@@ -190,9 +184,9 @@ func (l *Ledger) checkCommittee(tx *Tx, snap *Snapshot) error {
 	return nil
 }
 
-// conflict refuses a payment because of another one in its lane. If that stands below the
-// payment's slot, a block that this party has not seen may have put an end to it: it is
-// then as if the party did not know what lies below.
+// conflict refuses a payment because of another payment at the given slot of its lane. If that slot is lower, a block
+// that this party has not seen may have resolved the conflict, so the refusal is retryable, like one for an unknown
+// predecessor.
 func conflict(tx *Tx, slot uint64, format string, args ...any) error {
 	if slot < tx.env.Seq {
 		return refuse(NonceSeqTooHigh, format, args...)
@@ -200,10 +194,10 @@ func conflict(tx *Tx, slot uint64, format string, args ...any) error {
 	return refuse(Equivocation, format, args...)
 }
 
-// checkGeneration is rule 3 with section 4.5.
+// checkGeneration applies rule 3 and section 4.5.
 func (l *Ledger) checkGeneration(tx *Tx, v *laneView, account Account) error {
 	r := tx.env.Restart
-	var refusal error // one for good if there is any, in whatever order evidence came
+	var refusal error // a permanent refusal wins, regardless of the order in which evidence arrived
 	for i := range v.generations {
 		g := &v.generations[i]
 		if g.committee != l.committee {
@@ -234,13 +228,12 @@ func (l *Ledger) checkGeneration(tx *Tx, v *laneView, account Account) error {
 	return nil
 }
 
-// opensGeneration reports whether the payment names a restart as prev
-// (section 4.5).
+// opensGeneration reports whether the payment's prev is a restart (section 4.5).
 func opensGeneration(tx *Tx) bool {
 	return tx.env.Restart > 0 && tx.env.Prev == tx.Lane().Restart(tx.env.Seq, tx.env.Restart)
 }
 
-// checkSlot is rule 4, and section 4.5 for a payment that opens a generation.
+// checkSlot applies rule 4, and section 4.5 to a payment that opens a generation.
 func (l *Ledger) checkSlot(tx *Tx, lane *laneRecords) error {
 	mine := func(rec *record) bool { return rec.protected() && rec.committee == l.committee && rec.tx.id != tx.id }
 	for _, other := range lane.at(tx.env.Seq) {
@@ -262,8 +255,8 @@ func (l *Ledger) checkSlot(tx *Tx, lane *laneRecords) error {
 	return nil
 }
 
-// checkPrefix is rule 5. It returns the standing of the payment below, nil if the payment
-// stands on what the chain has.
+// checkPrefix applies rule 5. It returns the path of the payment's predecessor, or nil if the chain has executed the
+// predecessor.
 func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*pathState, error) {
 	k := tx.env.Seq
 	if k == account.Nonce {
@@ -291,7 +284,7 @@ func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*p
 	return s, nil
 }
 
-// checkTimes is rule 6 but for the credits.
+// checkTimes applies rule 6, except for the part about credits.
 func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *pathState, snap *Snapshot, now uint64) error {
 	rules := l.board.rules
 	vb := tx.env.ValidBefore
@@ -303,7 +296,8 @@ func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *pathS
 	case vb-now < rules.LeastLeft(l.committee, vb):
 		return refuse(Expired, "only %d seconds remain until valid_before, but settlement requires %d", vb-now, rules.LeastLeft(l.committee, vb))
 	case vb > snap.block.Time+rules.MaxLife():
-		// By the block, not by now: a successor may have been chosen in one that this party has not seen yet.
+		// Compare with the block's time, not with now: a block that this party has not seen may have chosen a
+		// successor.
 		return refuse(TemporaryUnavailable, "valid_before %d is more than the network's %d seconds after block %d", vb, rules.MaxLife(), snap.block.Number)
 	}
 	if below != nil && !hasMargin(below.expiry(), snap, now, rules, l.committee) {
@@ -313,8 +307,8 @@ func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *pathS
 	return nil
 }
 
-// open counts the own promises above the highest certified slot, up to MaxDepth: they
-// follow each other without a gap.
+// uncertified counts this party's promises above the highest certified slot, up to MaxDepth. They occupy consecutive
+// slots.
 func (l *Ledger) uncertified(tx *Tx, lane *laneRecords, v *laneView) int {
 	base := v.nonce
 	for i := range v.generations {
@@ -337,16 +331,14 @@ func (l *Ledger) uncertified(tx *Tx, lane *laneRecords, v *laneView) int {
 	return open
 }
 
-// hasMargin reports whether an effective expiry leaves what is pending half of
-// the least time to go to execute, whatever that is set to.
+// hasMargin reports whether an effective expiry leaves a pending payment at least half of the minimum settlement time.
 func hasMargin(expiry uint64, snap *Snapshot, now uint64, rules *Rules, c *Committee) bool {
 	t := max(now, snap.block.Time)
 	return expiry > t && expiry-t >= rules.LeastLeft(c, expiry)/2
 }
 
-// anticipate reports everything at once that the snapshot surely lacks for a
-// payment: its lane, the lanes of the parents that are known, the policy. What
-// lies further back shows when those are read.
+// collectNeeds reports at once all state that the decision is sure to need and the snapshot lacks: the payment's lane,
+// the lanes of its known parents, and the transfer policies. More distant dependencies appear after those are read.
 func (e *evaluation) collectNeeds(tx *Tx) error {
 	if _, ok := e.snap.Account(tx.lane); !ok {
 		e.need(tx.lane, tx.Lane())
@@ -360,15 +352,15 @@ func (e *evaluation) collectNeeds(tx *Tx) error {
 	return e.needs()
 }
 
-// checkFunds is rule 7 and the part of rule 6 that concerns credits: avail
-// covers the amount and the fee.
+// checkFunds applies rule 7 and the part of rule 6 about credits: the available funds must cover the amount and the
+// fee.
 func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, account Account, now uint64) error {
 	s := pathState{}
 	if below != nil {
 		s = *below
 	}
 	if len(tx.env.Parents) > 0 {
-		// As if the payment stood on the lane already.
+		// Evaluate the credits as if the payment were already in the lane.
 		r := &record{tx: tx, committee: e.committee, lane: lane}
 		for _, id := range tx.env.Parents {
 			q, state := e.credit(id, r)
@@ -399,7 +391,7 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, acc
 	return nil
 }
 
-// checkParent refuses a payment that cites what cannot fund it, or cannot yet.
+// checkParent refuses a payment if a cited payment cannot fund it, or cannot fund it yet.
 func checkParent(tx *Tx, id ID, q *record, state creditState) error {
 	if state == creditUnknown {
 		return refuse(MissingParentQC, "parent %s: its QC is not known here", short(id))
@@ -416,8 +408,8 @@ func checkParent(tx *Tx, id ID, q *record, state creditState) error {
 	return nil
 }
 
-// policy reads from the snapshot whether the token and the recipient let the sender
-// pay the amount and the fee, or notes that it is needed.
+// policy returns why the token or the recipient forbids the transfer of the amount or the fee. If the snapshot lacks
+// the answer, it records the need and known is false.
 func (e *evaluation) policy(tx *Tx) (refusal error, known bool) {
 	refusal, known = e.transferPolicy(Transfer{tx.env.Asset, tx.env.Sender, tx.env.Recipient})
 	feeRefusal, feeKnown := e.feePolicy(tx)
@@ -427,7 +419,7 @@ func (e *evaluation) policy(tx *Tx) (refusal error, known bool) {
 	return refusal, known && feeKnown
 }
 
-// transferPolicy does that for one transfer.
+// transferPolicy is like policy for a single transfer.
 func (e *evaluation) transferPolicy(t Transfer) (refusal error, known bool) {
 	refusal, known = e.snap.policies[t]
 	if !known {
@@ -439,7 +431,7 @@ func (e *evaluation) transferPolicy(t Transfer) (refusal error, known bool) {
 	return refusal, known
 }
 
-// checkPolicy is the last part of rule 7.
+// checkPolicy applies the last part of rule 7.
 func (e *evaluation) checkPolicy(tx *Tx) error {
 	refusal, known := e.policy(tx)
 	if !known {
@@ -448,7 +440,7 @@ func (e *evaluation) checkPolicy(tx *Tx) error {
 	return policyError(refusal)
 }
 
-// forbidden is the refusal of a payment whose token or payee refuses it; nil of nil.
+// policyError wraps a refusal by the token or the payee in its reject code. It returns nil for nil.
 func policyError(refusal error) error {
 	switch {
 	case refusal == nil:

@@ -1,9 +1,9 @@
 package fastpay
 
-// laneView sums up a lane from a nonce on, at one block: the promised and the certified
-// payments there, by committee and generation. A lane nearly always has one generation.
+// laneView summarizes a lane's promised and certified payments from a nonce on, at one block, by committee and
+// generation. A lane nearly always has one generation.
 type laneView struct {
-	snap        uint64 // the snapshot whose nonce it begins at; 0 for none
+	snap        uint64 // id of the snapshot that nonce comes from; 0 for none
 	nonce       uint64
 	generations []generation
 }
@@ -11,12 +11,12 @@ type laneView struct {
 type generation struct {
 	committee *Committee
 	restart   uint64
-	last      *record // the one that expires last, and of those the highest
+	last      *record // the payment that expires last; the highest slot breaks ties
 	promised  uint64  // one more than the highest slot promised by this peer; 0 for none
-	certified uint64  // the same of certified ones
+	certified uint64  // the same for certified slots
 }
 
-// viewAt returns the lane from a snapshot's nonce on.
+// viewAt returns the view of the lane from a snapshot's nonce on.
 func (l *laneRecords) viewAt(snap *Snapshot, nonce uint64) *laneView {
 	if l.view.snap == snap.id {
 		return &l.view
@@ -60,11 +60,10 @@ func (v *laneView) note(rec *record) {
 	}
 }
 
-// top is one more than the highest slot that is promised or certified.
+// top returns one more than the highest slot that is promised or certified.
 func (g *generation) top() uint64 { return max(g.promised, g.certified) }
 
-// newest returns the generation of a committee with the highest restart, nil if the lane
-// has none.
+// newest returns a committee's generation with the highest restart, or nil.
 func (v *laneView) newest(c *Committee) *generation {
 	var found *generation
 	for i := range v.generations {
@@ -75,11 +74,11 @@ func (v *laneView) newest(c *Committee) *generation {
 	return found
 }
 
-// position returns the payment that holds a slot that no block has used, among the
-// generations from floor up (section 4.1): the certified one of the highest generation, else
-// the one of the highest generation that this peer has promised. It is nil if there is none,
-// and if two of one generation are certified: then the chain has executed one without a QC,
-// and the next blocks tell which.
+// position returns the payment that holds an unused slot, among the generations from floor up (section 4.1). That is
+// the certified payment of the highest generation or, if none is certified, the promised one of the highest generation.
+//
+// It returns nil if there is none, or if two payments of one generation are certified. In that case the chain has
+// executed a payment without a QC, and the next blocks show which one.
 func (l *laneRecords) position(seq, floor uint64, c *Committee) *record {
 	var best *record
 	tie := false

@@ -8,57 +8,56 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// standing is what a payment's lane comes to at one block, from the lane's nonce up to and
-// with the payment (section 4.3). Each follows from that of the payment below it, so that a
-// decision costs the same however many payments wait for a block.
+// pathState sums up a path at one block: the payments of a lane from its nonce up to and including one payment (section
+// 4.3). Each is computed from its predecessor's, so the cost of a decision does not depend on the number of pending
+// payments.
 type pathState struct {
-	snap  uint64 // the snapshot it is of
-	forks uint64 // see standings
+	snap  uint64 // id of the snapshot that it was computed for
+	forks uint64 // see pathCache
 	rev   uint64
-	// settled: no further evidence can change it at this block.
+	// stable is set if no further evidence can change the state at this block.
 	stable bool
 
-	linked bool        // the path ends on exactly what the chain has there, on the genesis or on a restart
+	linked bool        // the path starts from the chain's last position, the genesis or a restart
 	held   bool        // each payment of the path is the position at its slot (section 4.1)
-	depth  int         // longest chain of pending credits that ends here
+	depth  int         // length of the longest chain of pending credits that ends here
 	out    uint256.Int // debits of the path
-	in     uint256.Int // credits that count on it
-	first  *record     // of the path, the one that expires first
-	credit *record     // of the credits that count, the one whose expiry comes first; nil if there are none
+	in     uint256.Int // credits that count for the path
+	first  *record     // the payment of the path that expires first
+	credit *record     // the counted credit that expires first; nil if there is none
 
 	branch *branch
-	above  *record // the first payment that was put on this one
+	above  *record // the first payment that extended this path
 }
 
-// expiry is the effective expiry: the least valid_before on the path.
+// expiry returns the effective expiry: the earliest valid_before on the path.
 func (s *pathState) expiry() uint64 { return s.first.tx.env.ValidBefore }
 
-// covers reports whether a balance and the credits pay for all debits and amount more.
+// covers reports whether the balance and the credits cover all debits plus amount.
 func (s *pathState) covers(balance, amount *uint256.Int) bool {
 	have, over := new(uint256.Int).AddOverflow(balance, &s.in)
 	return over || !have.Lt(new(uint256.Int).Add(&s.out, amount))
 }
 
-// branch is a run of payments of a lane, each on the one before. A payment on one that
-// has another already begins a branch.
+// branch is a run of consecutive payments in a lane. A second successor of a payment starts a new branch.
 type branch struct {
 	from  uint64
 	below *branch
 }
 
-// standings says which standings hold. One that may change with further evidence names what
-// it waits for, and none of those holds any more when some of it comes.
+// pathCache tracks which cached path states are valid. A state that is not stable records the evidence that it waits
+// for, and all such states become invalid when any of that evidence arrives.
 type pathCache struct {
-	snap    uint64          // the snapshot that was asked about last
-	rev     uint64          // counts what was awaited and has come
-	forks   uint64          // counts slots that got another candidate for their position
-	awaited map[ID]struct{} // payments that are not held
-	// over are payments that the chain has finished and that have a standing: the snapshot
-	// may be of a block before, where they count.
+	snap    uint64          // id of the snapshot that was last evaluated
+	rev     uint64          // counts arrivals of awaited evidence
+	forks   uint64          // counts the times that a slot got a further candidate for its position
+	awaited map[ID]struct{} // unknown payments
+	// finalized are the final payments that still have a path state. The snapshot may be of an earlier block, at which
+	// they are pending.
 	finalized []*record
 }
 
-// ask turns to another snapshot, to which no standing applies.
+// reset switches to another snapshot, which invalidates all path states.
 func (s *pathCache) reset(snap uint64) {
 	s.snap = snap
 	s.rev++
@@ -70,7 +69,7 @@ func (s *pathCache) reset(snap uint64) {
 	s.finalized = s.finalized[:0]
 }
 
-// arrived notes that a payment has come.
+// arrived records that a payment was added to the Board.
 func (s *pathCache) arrived(id ID) {
 	if _, awaited := s.awaited[id]; awaited {
 		delete(s.awaited, id)
@@ -78,7 +77,7 @@ func (s *pathCache) arrived(id ID) {
 	}
 }
 
-// resolved notes that a payment is promised or certified, or has a QC.
+// resolved records that a payment became promised or certified, or got a QC.
 func (s *pathCache) resolved(rec *record) {
 	if rec.awaited {
 		rec.awaited = false
@@ -86,8 +85,8 @@ func (s *pathCache) resolved(rec *record) {
 	}
 }
 
-// hold follows up that a payment has become a candidate for the position of its slot: it is
-// promised or certified.
+// noteProtected updates the caches after a payment became promised or certified, and thus a candidate for its slot's
+// position.
 func (b *Board) noteProtected(rec *record) {
 	b.paths.resolved(rec)
 	for _, other := range rec.lane.at(rec.tx.env.Seq) {
@@ -98,15 +97,14 @@ func (b *Board) noteProtected(rec *record) {
 	rec.lane.view.note(rec)
 }
 
-// citers are the payments that were the first of their branch to cite a payment.
+// citers lists the payments that were the first on their branch to cite a credit.
 type citers struct {
 	snap uint64
 	by   []*record
 }
 
-// evaluation computes what accounts may spend at one block (section 4.3): a pure function
-// of the block and the evidence, never a running counter. It collects what the snapshot
-// lacks.
+// evaluation computes the funds of accounts at one block (section 4.3). The result is a pure function of the block and
+// the evidence, never a running counter. It also collects the state that the snapshot lacks.
 type evaluation struct {
 	board     *Board
 	committee *Committee
@@ -123,7 +121,7 @@ func newEvaluation(b *Board, c *Committee, snap *Snapshot) *evaluation {
 	return &evaluation{board: b, committee: c, snap: snap}
 }
 
-// account reads a lane from the snapshot, or notes that it is needed.
+// account reads a lane from the snapshot, or records that it is needed.
 func (e *evaluation) account(l *laneRecords) (Account, bool) {
 	a, ok := e.snap.Account(l.id)
 	if !ok {
@@ -139,7 +137,7 @@ func (e *evaluation) need(id common.Hash, l Lane) {
 	e.needLanes[id] = l
 }
 
-// needs returns what was missing, or nil.
+// needs returns a [NeedError] for the missing state, or nil.
 func (e *evaluation) needs() error {
 	if len(e.needLanes)+len(e.needTransfers) == 0 {
 		return nil
@@ -151,14 +149,12 @@ func (e *evaluation) needs() error {
 	return need
 }
 
-// holds reports whether a standing is still that of its payment.
 func (e *evaluation) isCurrent(s *pathState) bool {
 	return s != nil && s.snap == e.snap.id && s.forks == e.board.paths.forks &&
 		(s.stable || s.rev == e.board.paths.rev+e.snap.filled)
 }
 
-// stand returns the standing of a payment that the chain has not executed. It is nil if the
-// snapshot lacks something.
+// pathOf returns the path state of a payment that the chain has not executed, or nil if the snapshot lacks state.
 func (e *evaluation) pathOf(rec *record) *pathState {
 	todo := []*record{rec}
 	for len(todo) > 0 {
@@ -183,7 +179,7 @@ func (e *evaluation) pathOf(rec *record) *pathState {
 			}
 		}
 		if len(todo) > before {
-			continue // those first
+			continue // compute the dependencies first
 		}
 		if len(e.needLanes) > 0 {
 			return nil
@@ -200,9 +196,9 @@ func (e *evaluation) pathOf(rec *record) *pathState {
 	return rec.path
 }
 
-// put computes a payment's standing from that of the payment below it and those of the
-// credits that it cites. It returns nil if the snapshot lacks something: a standing without that credit
-// would be reused by a later decision, which would then not ask for the missing state.
+// extend computes a payment's path state from those of its predecessor and its credits. It returns nil if the snapshot
+// lacks state for a credit. Otherwise a later decision would reuse the incomplete result and never request the missing
+// state.
 func (e *evaluation) extend(r *record, account Account) *pathState {
 	b, env := e.board, &r.tx.env
 	s := &pathState{snap: e.snap.id, forks: b.paths.forks, rev: b.paths.rev + e.snap.filled, stable: true, depth: 1, first: r}
@@ -242,8 +238,7 @@ func (e *evaluation) extend(r *record, account Account) *pathState {
 	return s
 }
 
-// cite adds a credit to the standing of a payment that cites it, unless the path has it. It returns the
-// credit's state.
+// cite adds a cited credit to a path, unless the path already counts it. It returns the credit's state.
 func (e *evaluation) cite(s *pathState, r *record, id ID) creditState {
 	q, state := e.credit(id, r)
 	if state.open() {
@@ -259,7 +254,6 @@ func (e *evaluation) cite(s *pathState, r *record, id ID) creditState {
 	return state
 }
 
-// count adds a credit.
 func (s *pathState) count(q *record) {
 	s.in.Add(&s.in, &q.tx.env.Amount)
 	s.depth = max(s.depth, q.path.depth+1)
@@ -268,7 +262,7 @@ func (s *pathState) count(q *record) {
 	}
 }
 
-// cited reports whether a payment of the path below r, on a branch, cites a credit.
+// cited reports whether a payment before r on the given branch cites the credit q.
 func (e *evaluation) cited(q, r *record, on *branch) bool {
 	if q.citers.snap != e.snap.id {
 		q.citers = citers{snap: e.snap.id}
@@ -281,7 +275,7 @@ func (e *evaluation) cited(q, r *record, on *branch) bool {
 	return false
 }
 
-// has reports whether a payment below seq is on a branch, or below it.
+// has reports whether payment c is on the branch or one that it forked from, at a slot below seq.
 func (b *branch) has(c *record, seq uint64) bool {
 	for ; b != nil; b = b.below {
 		if c.path.branch == b && c.tx.env.Seq < seq {
@@ -292,28 +286,28 @@ func (b *branch) has(c *record, seq uint64) bool {
 	return false
 }
 
-// creditState says what a cited payment is worth.
+// creditState classifies a cited payment.
 type creditState uint8
 
 const (
-	creditUnread     creditState = iota // the snapshot lacks its lane, or whether it can be paid
-	creditUnknown                       // its FastPayTx or its QC is not held
-	creditExecuted                      // the balance has it
-	creditForeign                       // of another committee
-	creditMismatched                    // it does not pay who cites it, or not where it is cited from
+	creditUnread     creditState = iota // the snapshot lacks its lane or its transfer policy
+	creditUnknown                       // the payment or its QC is unknown
+	creditExecuted                      // it is already in the balance
+	creditForeign                       // it belongs to another committee
+	creditMismatched                    // it does not pay into the citing account
 	creditRefused                       // its token or its payee refuses it
-	creditExpired                       // its expiry has been reached
-	creditUncovered                     // its path is broken or not covered
-	creditUndecided                     // the same, as far as is known
-	creditPending                       // counts in full
+	creditExpired                       // it or a predecessor has expired
+	creditUncovered                     // its path is broken or not funded
+	creditUndecided                     // its path seems broken or not funded, but evidence is missing
+	creditPending                       // it counts in full
 )
 
-// open reports whether further evidence can make a credit count.
+// open reports whether further evidence can make the credit count.
 func (s creditState) open() bool {
 	return s == creditUnknown || s == creditUndecided
 }
 
-// credit evaluates a payment that r cites. Payments cite by hash, so there is no cycle.
+// credit evaluates a payment that r cites. Payments cite by hash, so the recursion has no cycles.
 func (e *evaluation) credit(id ID, r *record) (*record, creditState) {
 	q := e.board.records[id]
 	if q == nil {
@@ -327,7 +321,7 @@ func (e *evaluation) credit(id ID, r *record) (*record, creditState) {
 	if s == nil {
 		return q, creditUnread
 	}
-	account, _ := e.account(q.lane) // its standing has read it
+	account, _ := e.account(q.lane) // pathOf has read it
 	switch {
 	case e.snap.block.Time >= s.expiry():
 		return q, creditExpired
@@ -339,7 +333,7 @@ func (e *evaluation) credit(id ID, r *record) (*record, creditState) {
 	return q, creditUndecided
 }
 
-// accepted evaluates whether the chain will let a credit reach its payee.
+// checkCreditPolicy evaluates whether the chain will let a credit reach its payee.
 func (e *evaluation) checkCreditPolicy(q *record) creditState {
 	switch refusal, known := e.policy(q.tx); {
 	case !known:
@@ -350,8 +344,7 @@ func (e *evaluation) checkCreditPolicy(q *record) creditState {
 	return creditPending
 }
 
-// worth evaluates as much of a cited payment as needs no standing: it may count if the
-// answer is creditPending.
+// precheck applies the checks that need no path state. The credit can count only if it returns creditPending.
 func (e *evaluation) precheck(q, r *record) creditState {
 	account, ok := e.account(q.lane)
 	env := &q.tx.env

@@ -9,49 +9,47 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Funds is what an account holds and may spend in one asset at a block, in token
-// units. It is several numbers because no single one is true: CertifiedIn and
-// CertifiedOut are conditional until the chain has them.
+// Funds describes an account's money in one asset at a block, in token units. CertifiedIn and CertifiedOut are
+// conditional until the chain executes those payments, so no single number describes it.
 type Funds struct {
 	Confirmed    uint256.Int // balance at the block
-	CertifiedIn  *big.Int    // pending credits with a QC that count
-	CertifiedOut *big.Int    // pending payments of the account, certified or promised
-	Spendable    *big.Int    // what the next payment may move, citing at most 8 credits
-	// SpendableInAll is what several payments may move, one upon the other: each cites 8
-	// further credits.
+	CertifiedIn  *big.Int    // pending credits that have a QC and can be spent
+	CertifiedOut *big.Int    // the account's pending payments, certified or promised
+	Spendable    *big.Int    // the most that the next payment can debit, citing at most MaxParents credits
+	// SpendableInAll is the most that several consecutive payments can debit. Each can cite MaxParents more credits.
 	SpendableInAll *big.Int
-	Exiting        bool // the owner has asked to leave its vault, so nothing is spendable
-	// Fees are those of the committee. Spendable has to cover the fee as well as the amount.
+	Exiting        bool // the owner has asked to exit the vault, so nothing is spendable
+	// Fees are the committee's fees. Spendable has to cover the fee as well as the amount.
 	Fees Fees
 }
 
-// Plan is where an account's next payment stands and what funds it.
+// Plan gives the slot of an account's next payment and the credits that fund it.
 type Plan struct {
 	Seq     uint64
 	Prev    common.Hash
 	Restart uint64
 	Parents []ID   // ascending
-	Expiry  uint64 // the latest valid_before that the credits allow; 0 if none limits it
+	Expiry  uint64 // the latest valid_before that the credits allow; 0 if there is no limit
 	Funds   Funds
 }
 
-// Plan finds the next slot of a lane, and for an amount, its fee included, the credits to cite:
-// none if the balance covers it, else the fewest. amount nil asks for Funds
-// alone. It returns a [NeedError] if the snapshot lacks something, and an error
-// that wraps a [Code] if no payment of the amount can be made now. It costs as much as the
-// account has incoming payments that are not final.
+// Plan finds the next slot of a lane and the credits to cite for amount, which includes the fee. It cites none if the
+// balance covers the amount, and otherwise as few as possible. If amount is nil, it finds only the slot and the Funds.
+//
+// It returns a [NeedError] if the snapshot lacks state, and an error that wraps a [Code] if the payment cannot be made
+// now. Its cost is linear in the account's incoming payments that are not final.
 func (l *Ledger) Plan(lane Lane, snap *Snapshot, amount *uint256.Int) (Plan, error) {
 	return l.PlanUntil(lane, snap, amount, snap.block.Time+l.board.rules.MinSettle())
 }
 
-// PlanUntil is [Ledger.Plan] of a payment that is to live until a chain time at least: a
-// credit that ends before is neither cited nor spendable.
+// PlanUntil is like [Ledger.Plan] for a payment that must stay valid at least until the given chain time. A credit that
+// expires earlier is neither cited nor spendable.
 func (l *Ledger) PlanUntil(lane Lane, snap *Snapshot, amount *uint256.Int, until uint64) (Plan, error) {
 	return l.plan(lane, snap, amount, until, true)
 }
 
-// Next is [Ledger.PlanUntil] without Funds, which costs little while the balance covers the
-// amount. amount nil asks for the slot alone.
+// Next is like [Ledger.PlanUntil], but skips computing Funds if the balance covers the amount, which makes it cheap. If
+// amount is nil, it finds only the slot.
 func (l *Ledger) Next(lane Lane, snap *Snapshot, amount *uint256.Int, until uint64) (Plan, error) {
 	return l.plan(lane, snap, amount, until, false)
 }
@@ -127,10 +125,9 @@ func (e *evaluation) shortfall(f *Funds, amount *uint256.Int) error {
 	return Errorf(format, args...)
 }
 
-// nextSlot finds the first free slot of the lane's newest generation, and the payment below
-// it, nil if that is the chain's. If promises of that generation have died
-// unexecuted, the lane restarts at the chain's nonce once all of them have
-// (section 4.5). Promises of older generations are void.
+// nextSlot returns the first free slot of the lane's newest generation and the pending payment before it, if any. If
+// promised payments of that generation have expired unexecuted, the lane restarts at the chain's nonce once all of them
+// have expired (section 4.5). Promises of older generations are void.
 func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Plan, *record, error) {
 	now := e.snap.block.Time
 	plan := Plan{Seq: account.Nonce, Prev: account.Tip}
@@ -139,7 +136,7 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	}
 	view := lane.viewAt(e.snap, account.Nonce)
 	for i := range view.generations {
-		// Nobody who votes now counts it, and anybody can have it executed.
+		// The active committee does not count this payment, but anybody can still have it executed.
 		if old := &view.generations[i]; old.committee != l.committee && old.last.tx.env.ValidBefore > now {
 			return plan, nil, Errorf("%w: payment %s was signed for another committee and can still execute: the account must wait until it does, or until %v (now %d)",
 				TemporaryUnavailable, short(old.last.tx.id), ChainTime("until", old.last.tx.env.ValidBefore), ChainTime("now", now))
@@ -166,10 +163,10 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	return plan, top, nil
 }
 
-// topOf returns the highest payment of a generation up to which every position from the
-// nonce on is known, with its standing; nil if there is none or the snapshot lacks something.
+// topOf returns the highest payment of a generation such that every position from the nonce up to it is known, and
+// computes its path. It returns nil if there is none or the snapshot lacks state.
 func (l *Ledger) topOf(e *evaluation, lane *laneRecords, g *generation, nonce uint64) *record {
-	for seq := g.top(); seq > nonce; seq-- { // one step, unless this peer lacks a payment
+	for seq := g.top(); seq > nonce; seq-- { // one iteration, unless this peer lacks a payment
 		at := lane.position(seq-1, g.restart, l.committee)
 		if at == nil {
 			continue
@@ -185,8 +182,8 @@ func (l *Ledger) topOf(e *evaluation, lane *laneRecords, g *generation, nonce ui
 	return nil
 }
 
-// uncited returns the pending credits of a lane's account that none of its
-// pending payments cites and that live until a time at least, the largest first.
+// uncited returns the account's pending credits that none of its pending payments cites and that are valid at least
+// until the given time, the largest first.
 func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, seq, until uint64) []*record {
 	account := e.board.accounts[lane.Sender]
 	if account == nil {
@@ -205,7 +202,7 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, se
 		return true
 	}
 	account.received.each(look)
-	// The board may know of final blocks that the snapshot is not at yet.
+	// The board may know of finalized blocks that are newer than the snapshot.
 	for rec := account.receivedFinal.last; rec != nil && rec.usedAfter(e.snap.block.Number); rec = rec.links[byPayee].prev {
 		look(rec)
 	}
@@ -215,7 +212,7 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, se
 	return out
 }
 
-// fundsOf sums up.
+// fundsOf returns an account's funds, including the uncited credits in spare.
 func (e *evaluation) fundsOf(lane Lane, account Account, top *pathState, spare []*record) Funds {
 	f := top.funds(account)
 	f.Fees = e.committee.Fees()
@@ -227,7 +224,7 @@ func (e *evaluation) fundsOf(lane Lane, account Account, top *pathState, spare [
 			f.Spendable.Add(f.Spendable, amount)
 		}
 	}
-	// Where no payment can be made now, none can follow it either.
+	// If no first payment is possible, later ones are not possible either.
 	if least := e.board.rules.assets[lane.Asset].MinAmount; f.Spendable.Cmp(least.ToBig()) < 0 {
 		f.SpendableInAll.Set(f.Spendable)
 	}

@@ -13,9 +13,8 @@ type promiseBody struct {
 	QCs    [][]byte
 }
 
-// Encode returns the promise as it is made durable before it is spoken
-// (sections 4.4 and 5): the payment, the height it was decided at, and the QCs
-// the decision relied on.
+// Encode returns the record that must be persisted before the promise is published (sections 4.4 and 5): the payment,
+// the height of the decision, and the QCs that it relied on.
 func (p *Promise) Encode() []byte {
 	body := promiseBody{Tx: p.Tx.Encode(), Height: p.Height}
 	for _, qc := range p.QCs {
@@ -24,10 +23,9 @@ func (p *Promise) Encode() []byte {
 	return encode(&body)
 }
 
-// ParsePromise decodes a promise and verifies its payment and QCs again: a disk
-// is not trusted more than a peer. A promise stands even if the network file has
-// since changed what payments it takes. An error that wraps [WrongCommittee]
-// means that the file no longer lists the promise's committee.
+// ParsePromise decodes a promise and verifies its payment and QCs again, because the disk is trusted no more than a
+// peer. A promise remains binding even if the network file no longer accepts its payment. An error that wraps
+// [WrongCommittee] means that the file no longer lists the promise's committee.
 func (r *Rules) ParsePromise(data []byte) (*Promise, error) {
 	return r.parsePromise(data, noMemory{}, nil, func(ID) bool { return false })
 }
@@ -55,7 +53,7 @@ func (r *Rules) parsePromise(data []byte, held Memory, sigs *sigCache, proved fu
 	return p, nil
 }
 
-// paymentOf returns the tx id of what is to be a QC, without verifying anything.
+// paymentOf returns the tx id in an encoded QC, without verifying the QC.
 func (r *Rules) paymentOf(qc []byte) (id ID, ok bool) {
 	l := readList(qc)
 	var committee common.Hash

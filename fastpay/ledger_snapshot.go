@@ -11,7 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Block names a block of the chain. Time is in seconds.
+// Block identifies a block of the chain. Time is in seconds.
 type Block struct {
 	Number uint64
 	Hash   common.Hash
@@ -19,42 +19,36 @@ type Block struct {
 	Time   uint64
 }
 
-// MaxSnapshot bounds the lanes that a Snapshot holds, and its policies, at about
-// 300 bytes each: what they are read for may be a payment that nobody votes for. A
-// decision needs a few.
+// MaxSnapshot bounds both the lanes and the policies in a Snapshot, which take about 300 bytes each. A decision needs
+// only a few, but payments that never get a vote also cause reads.
 const MaxSnapshot = 65_536
 
-// Snapshot is what a decision reads of the chain: lanes as they stand at one
-// block, by its hash. Its owner fills in the lanes that a [NeedError] names. One
-// that is full forgets what it holds, and is asked for it again. A Snapshot is not
+// Snapshot caches the chain state that decisions read: lanes and transfer policies at one block. The caller fills in
+// the state that a [NeedError] lists. A full snapshot clears itself, and decisions then request the state again. Not
 // safe for concurrent use.
 type Snapshot struct {
-	id       uint64 // tells it from every other one
-	filled   uint64 // how often something was filled in
+	id       uint64 // unique within the process
+	filled   uint64 // counts calls of SetAccount and SetPolicy
 	block    Block
 	accounts map[common.Hash]ownedAccount // by lane id
 	tokens   map[chainAsset]struct{}      // of those lanes
 	policies map[Transfer]error
 }
 
-// holder is a lane's state with whose it is.
 type ownedAccount struct {
 	Account
 	owner common.Address
 }
 
-// snapshots numbers the snapshots of a process. Nothing follows from the numbers but that
-// two snapshots differ.
+// snapshots generates snapshot ids. They are only compared for equality.
 var snapshots atomic.Uint64
 
-// purse is what the lanes of different owners have in common.
 type chainAsset struct {
 	chainID uint64
 	asset   common.Address
 }
 
-// Transfer is a pair of accounts of which one may not be able to pay the other: the
-// token forbids it (TIP-403), or the payee refuses it (TIP-1028).
+// Transfer identifies a transfer that the token may forbid (TIP-403) or the payee may refuse (TIP-1028).
 type Transfer struct {
 	Asset, Sender, Recipient common.Address
 }
@@ -67,7 +61,7 @@ func NewSnapshot(block Block) *Snapshot {
 	}
 }
 
-// Block is the pinned block.
+// Block returns the snapshot's block.
 func (s *Snapshot) Block() Block { return s.block }
 
 // Account returns the state of a lane if it has been filled in.
@@ -86,8 +80,8 @@ func (s *Snapshot) SetAccount(l Lane, a Account) {
 	s.filled++
 }
 
-// SetPolicy fills in whether the sender can pay the recipient: nil, or why the
-// token forbids it or, if that is [tx76.ErrReceivePolicy], the recipient refuses it.
+// SetPolicy fills in whether a transfer is allowed. refusal is nil if it is, wraps [tx76.ErrReceivePolicy] if the
+// recipient refuses it, and otherwise says why the token forbids it.
 func (s *Snapshot) SetPolicy(t Transfer, refusal error) {
 	if len(s.policies) >= MaxSnapshot {
 		clear(s.policies)
@@ -96,10 +90,9 @@ func (s *Snapshot) SetPolicy(t Transfer, refusal error) {
 	s.filled++
 }
 
-// Advance returns the snapshot of a later block that keeps the lanes of accounts
-// no log of the blocks between has touched and, unless a log has changed policies,
-// which transfers a token forbids. It costs as much as accounts were touched, since it takes
-// what s holds: s has to be filled in anew if it is still used.
+// Advance returns a snapshot of a later block. It keeps the lanes of all accounts except those in touched, which logs
+// of the intervening blocks name, and keeps the policies unless policiesChanged is set. It moves the state out of s, so
+// its cost is linear in touched, and s must be filled in again if it is still used.
 func (s *Snapshot) Advance(block Block, touched []common.Address, policiesChanged bool) *Snapshot {
 	next := NewSnapshot(block)
 	next.accounts, s.accounts = s.accounts, next.accounts
@@ -115,9 +108,8 @@ func (s *Snapshot) Advance(block Block, touched []common.Address, policiesChange
 	return next
 }
 
-// Follow returns the snapshot of a later block like [Snapshot.Advance], and brings the lanes
-// up to date of which the step says enough: who knew one before knows it now. Lanes of accounts that
-// the step does not tell of are forgotten.
+// Follow is like [Snapshot.Advance], but updates a lane instead of dropping it if step has enough details. It drops the
+// lanes of accounts that step does not cover.
 func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapshot {
 	if step.Followed != nil {
 		maps.DeleteFunc(s.accounts, func(_ common.Hash, a ownedAccount) bool { return !step.Followed.Has(a.owner) })
@@ -132,7 +124,7 @@ func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapsh
 			continue
 		}
 		if a.Balance.Add(&a.Balance, &m.In); a.Balance.Lt(&m.Out) {
-			delete(s.accounts, id) // it does not fit what was read
+			delete(s.accounts, id) // the update contradicts the cached balance
 			continue
 		}
 		a.Balance.Sub(&a.Balance, &m.Out)
@@ -167,7 +159,7 @@ func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapsh
 	return s.Advance(block, read, step.PoliciesChanged)
 }
 
-// reconsider forgets which transfers from accounts, to them or of them may be made.
+// dropPolicies drops the policies that involve any of the accounts as sender, recipient or token.
 func (s *Snapshot) dropPolicies(accounts []common.Address) {
 	if len(accounts) == 0 {
 		return
@@ -179,11 +171,10 @@ func (s *Snapshot) dropPolicies(accounts []common.Address) {
 	maps.DeleteFunc(s.policies, func(t Transfer, _ error) bool { return changed[t.Asset] || changed[t.Sender] || changed[t.Recipient] })
 }
 
-// Len is the number of accounts held.
+// Len returns the number of cached lanes.
 func (s *Snapshot) Len() int { return len(s.accounts) }
 
-// NeedError says what a decision must know of the pinned block before it can be
-// made: fill it in and decide again.
+// NeedError lists the chain state that a decision needs and the snapshot lacks. Fill it in and decide again.
 type NeedError struct {
 	Lanes     []Lane
 	Transfers []Transfer

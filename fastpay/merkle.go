@@ -4,11 +4,11 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// tree is the Merkle tree over a batch of tx ids (section 1, Votes): levels[0]
-// are the leaves, the last level is the root. An odd last node is promoted.
+// tree is the Merkle tree over a batch of tx ids (section 1, Votes). The first level holds the leaves and the last the
+// root. An odd last node moves up unchanged.
 type tree [][]common.Hash
 
-// hashes are what the trees of a committee's votes are made of.
+// merkleHasher holds the hash functions of a scheme's Merkle trees.
 type merkleHasher struct {
 	leaf func(ID) common.Hash
 	node func(left, right common.Hash) common.Hash
@@ -16,7 +16,7 @@ type merkleHasher struct {
 
 // tree builds the tree over 1 to MaxBatch ids.
 func (h *merkleHasher) tree(ids []ID) tree {
-	level := make([]common.Hash, len(ids), 2*len(ids)+10) // with all levels above
+	level := make([]common.Hash, len(ids), 2*len(ids)+10) // with room for all higher levels
 	for i, id := range ids {
 		level[i] = h.leaf(id)
 	}
@@ -35,7 +35,6 @@ func (h *merkleHasher) tree(ids []ID) tree {
 	return t
 }
 
-// root is the tree's root.
 func (t tree) root() common.Hash { return t[len(t)-1][0] }
 
 // path returns the siblings from leaf i up to the root.
@@ -50,8 +49,8 @@ func (t tree) path(i int) []common.Hash {
 	return path
 }
 
-// proof returns the hashes that lead from the leaves at some places, which ascend, to the
-// root: level by level those siblings that do not follow from the places themselves.
+// proof returns the hashes that lead from the leaves at the given ascending indexes to the root: for each level, the
+// siblings that cannot be computed from those leaves.
 func (t tree) proof(indexes []int) []common.Hash {
 	var proof []common.Hash
 	at := append([]int(nil), indexes...)

@@ -11,28 +11,28 @@ import (
 // MaxProposal bounds a proposal, in bytes: 1,024 members with a few addresses each.
 const MaxProposal = 768 << 10
 
-// Seat is what a proposal says of a member beside its place in the committee, as network files have it.
+// Seat holds a proposed validator's details that are in the network file but not in the [Committee].
 type Seat struct {
 	Name      string
 	Sponsor   common.Address
 	Addresses []string
-	// Proof is the vote key's signature over [SeatDigest]: nobody chooses a mistyped key. Who sits in the
-	// committee before with the same keys and sponsor needs none.
+	// Proof is the vote key's signature of [SeatDigest], which prevents choosing a mistyped key. A validator that keeps
+	// its keys and sponsor from the previous committee needs none.
 	Proof []byte
 }
 
-// SeatDigest is what a vote key signs with Ed25519 to take a seat.
+// SeatDigest returns the digest that a validator signs with its Ed25519 vote key to accept a seat.
 func SeatDigest(chainID uint64, m Member, s Seat) common.Hash {
 	return H(tagSeat, encode([]any{chainID, m.Key[:], m.NodeKey[:], s.Name, s.Sponsor, s.Addresses}))
 }
 
-// Proposal is a committee that is to follow another one. Immutable; safe for concurrent use.
+// Proposal is a proposed successor of a committee. Immutable; safe for concurrent use.
 type Proposal struct {
 	hash        common.Hash
 	predecessor common.Hash
 	committee   *Committee
 	seats       []Seat // by signer index
-	proposer    uint64 // signer index in the committee before
+	proposer    uint64 // signer index in the previous committee
 	signature   []byte // the proposer's
 	content     []byte
 	raw         []byte
@@ -40,34 +40,34 @@ type Proposal struct {
 
 // proposalBody is the RLP form of a proposal.
 type proposalBody struct {
-	Content   rlp.RawValue // a proposalContent, which the hash is of
+	Content   rlp.RawValue // a proposalContent; the proposal's hash covers only this
 	Proposer  uint64
 	Signature []byte
 }
 
-// proposalContent is what people look at and approve.
+// proposalContent is the part of a proposal that operators review and approve.
 type proposalContent struct {
 	Predecessor common.Hash
 	Committee   committeeBody
 	Seats       []Seat
 }
 
-// ProposalContent returns what a member signs with [ProposalDigest] to propose a successor of a committee.
+// ProposalContent encodes a proposal for the successor of a committee. The proposer signs its [ProposalDigest].
 func ProposalContent(predecessor, successor *Committee, seats []Seat) []byte {
 	return encode(&proposalContent{predecessor.ID(), successor.body, seats})
 }
 
-// ProposalDigest is what a member signs with Ed25519 to propose. It is the proposal's hash, by which it is
-// approved.
+// ProposalDigest returns the digest that the proposer signs with Ed25519. It is also the proposal's hash, which
+// operators approve.
 func ProposalDigest(content []byte) common.Hash { return H(tagProposal, content) }
 
-// NewProposal returns the encoded proposal of a member, to be read by [Committee.ParseProposal].
+// NewProposal encodes a signed proposal. [Committee.ParseProposal] decodes it.
 func NewProposal(content []byte, proposer int, signature []byte) []byte {
 	return encode(&proposalBody{content, uint64(proposer), signature})
 }
 
-// ParseProposal decodes and verifies a proposal for the successor of the committee. sponsors are those of its
-// members, by signer index.
+// ParseProposal decodes and verifies a proposal for the committee's successor. sponsors are the committee's sponsors,
+// by signer index.
 func (c *Committee) ParseProposal(raw []byte, sponsors []common.Address) (*Proposal, error) {
 	p, err := decodeProposal(raw)
 	if err == nil {
@@ -96,7 +96,7 @@ func (c *Committee) ParseProposal(raw []byte, sponsors []common.Address) (*Propo
 	return p, nil
 }
 
-// checkProposal checks all but signatures.
+// checkProposal checks everything except signatures.
 func (c *Committee) checkProposal(p *Proposal) error {
 	if p.predecessor != c.ID() {
 		return refuse(WrongCommittee, "the proposal is for the successor of committee %s, not of %s", short(p.predecessor), short(c.ID()))
@@ -107,7 +107,7 @@ func (c *Committee) checkProposal(p *Proposal) error {
 	return nil
 }
 
-// decodeProposal decodes a proposal, whosever successor it is for.
+// decodeProposal decodes a proposal without checking it against a predecessor.
 func decodeProposal(raw []byte) (*Proposal, error) {
 	if len(raw) > MaxProposal {
 		return nil, invalid("proposal has %d bytes: must be at most %d", len(raw), MaxProposal)
@@ -124,7 +124,6 @@ func decodeProposal(raw []byte) (*Proposal, error) {
 	return p, nil
 }
 
-// decodeContent decodes what is proposed, whoever does.
 func decodeContent(raw []byte) (*Proposal, error) {
 	var content proposalContent
 	if err := decode("proposal", raw, &content); err != nil {
@@ -138,7 +137,7 @@ func decodeContent(raw []byte) (*Proposal, error) {
 	return &Proposal{hash: ProposalDigest(raw), predecessor: content.Predecessor, committee: successor, seats: content.Seats, content: raw}, nil
 }
 
-// checkSuccessor says why a committee cannot follow this one, whoever approves it.
+// checkSuccessor returns an error if next cannot succeed c, regardless of approvals.
 func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 	switch {
 	case next.ChainID() != c.ChainID() || next.LaneKind() != c.LaneKind():
@@ -165,20 +164,20 @@ func (c *Committee) checkSuccessor(next *Committee, seats []Seat) error {
 	return nil
 }
 
-// Hash is what the proposal is approved by.
+// Hash returns the hash that operators approve.
 func (p *Proposal) Hash() common.Hash { return p.hash }
 
-// Predecessor is the committee that it is to follow.
+// Predecessor returns the id of the committee that the proposal would replace.
 func (p *Proposal) Predecessor() common.Hash { return p.predecessor }
 
-// Committee is the one that is proposed.
+// Committee returns the proposed committee.
 func (p *Proposal) Committee() *Committee { return p.committee }
 
-// Seats describe its members, by signer index. Do not modify.
+// Seats returns the details of the proposed validators, by signer index. Do not modify.
 func (p *Proposal) Seats() []Seat { return p.seats }
 
-// Proposer is the signer index, in the committee before, of who proposes it.
+// Proposer returns the proposer's signer index in the previous committee.
 func (p *Proposal) Proposer() int { return int(p.proposer) }
 
-// Encode returns the proposal as it is passed on. Do not modify.
+// Encode returns the proposal's wire form. Do not modify.
 func (p *Proposal) Encode() []byte { return p.raw }

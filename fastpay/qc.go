@@ -8,9 +8,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// QC is a verified quorum certificate: a payment with certificates of more than
-// two thirds of its committee's weight (section 1). Whoever holds nothing but
-// the committee can check who paid whom how much. Immutable; safe for
+// QC is a verified quorum certificate: a payment with the certificates of more than two thirds of its committee's
+// weight (section 1). The committee alone suffices to verify the payer, the payee and the amount. Immutable; safe for
 // concurrent use.
 type QC struct {
 	committee    *Committee
@@ -51,8 +50,7 @@ func (r *Rules) parseQC(raw []byte, held Memory, sigs *sigCache) (*QC, error) {
 	return verifyQC(c, body, held, sigs)
 }
 
-// ParseQC decodes and verifies a QC with the committee alone: no chain, no
-// network file and no peer is asked.
+// ParseQC decodes and verifies a QC using only the committee. It needs no chain, network file or peer.
 func (c *Committee) ParseQC(raw []byte) (*QC, error) {
 	body, err := decodeQC(raw)
 	if err != nil {
@@ -85,7 +83,7 @@ func decodeQC(raw []byte) (qcBody, error) {
 	return body, nil
 }
 
-// verifyQC checks form, payer's signature, every certificate and the weight.
+// verifyQC checks the format, the payer's signature, every certificate and the total weight.
 func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, error) {
 	var txb txBody
 	envelope, err := txb.decode(body.Tx)
@@ -123,9 +121,8 @@ func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, erro
 	return qc, nil
 }
 
-// NewQC assembles a QC from verified certificates for tx, one or more per
-// member, in any order. It takes just enough of them: the heaviest members
-// first. It returns nil if they weigh less than the quorum.
+// NewQC assembles a QC from verified certificates for tx, which may be in any order and contain duplicates. It uses
+// just enough of them, the heaviest validators first. It returns nil if their weight is below the quorum.
 func NewQC(c *Committee, tx *Tx, certificates []*Certificate) *QC {
 	byWeight := append([]*Certificate(nil), certificates...)
 	sort.SliceStable(byWeight, func(i, j int) bool {
@@ -154,16 +151,16 @@ func NewQC(c *Committee, tx *Tx, certificates []*Certificate) *QC {
 	return qc
 }
 
-// Tx is the payment.
+// Tx returns the payment.
 func (q *QC) Tx() *Tx { return q.tx }
 
-// Committee is the committee that certified it.
+// Committee returns the committee that certified the payment.
 func (q *QC) Committee() *Committee { return q.committee }
 
-// Certificates ascend by signer. Do not modify.
+// Certificates returns the votes, ordered by signer index. Do not modify.
 func (q *QC) Certificates() []*Certificate { return q.certificates }
 
-// Weight is the weight of the signers, at least the quorum.
+// Weight returns the signers' total weight, which is at least the quorum.
 func (q *QC) Weight() uint64 { return q.weight }
 
 // Encode returns the canonical bytes.

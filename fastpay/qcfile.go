@@ -14,8 +14,8 @@ import (
 // QCFileSchema names the format of a QC file.
 const QCFileSchema = "allegro.qc/v1"
 
-// QCFile is a QC as a JSON file. The bytes are the QC; the view is for people
-// and programs and must say what the bytes say.
+// QCFile is the JSON file format of a QC. The field QC is authoritative. View is a decoded copy for people and
+// programs, and must match it.
 type QCFile struct {
 	Schema string `json:"schema"`
 	TxID   string `json:"tx_id"`
@@ -23,8 +23,7 @@ type QCFile struct {
 	View   QCView `json:"view"`
 }
 
-// QCView is what a QC's bytes say. Amounts, times and positions are decimal
-// strings.
+// QCView is the decoded content of a QC. Amounts, times and positions are decimal strings.
 type QCView struct {
 	ChainID     string     `json:"chain_id"`
 	CommitteeID string     `json:"committee_id"`
@@ -45,14 +44,14 @@ type QCView struct {
 	Total       uint64     `json:"total"`
 }
 
-// QCSigner is one member that voted.
+// QCSigner is a validator whose vote is in the QC.
 type QCSigner struct {
 	Index  int    `json:"index"`
 	Key    string `json:"key"`
 	Weight uint64 `json:"weight"`
 }
 
-// View returns what the QC says. Addresses are lower-case hex.
+// View returns the QC's decoded content. Addresses are lower-case hex.
 func (q *QC) View() QCView {
 	e, c := &q.tx.env, q.committee
 	v := QCView{
@@ -84,20 +83,18 @@ func (q *QC) View() QCView {
 	return v
 }
 
-// hexOf writes bytes as lower-case 0x-hex.
 func hexOf(b []byte) string { return fmt.Sprintf("0x%x", b) }
 
-// File returns the QC as a file.
+// File returns the QC in its file format.
 func (q *QC) File() QCFile {
 	return QCFile{QCFileSchema, q.tx.id.Hex(), hexOf(q.Encode()), q.View()}
 }
 
-// ParseQCFile verifies a QC file: the QC's bytes, and that all else in the file says what they
-// say. It is read like any JSON, so that one whose keys a database has sorted is the same file;
-// but a key that is unknown, missing or there twice is refused, for others may read it
-// differently. Errors wrap a [Code].
+// ParseQCFile verifies the QC in a file, and checks that the rest of the file matches it. The order of keys and white
+// space do not matter, so the file may pass through a database. Unknown, missing and duplicate keys are refused,
+// because other parsers may read them differently. Errors wrap a [Code].
 func (r *Rules) ParseQCFile(data []byte) (*QC, error) {
-	data = bytes.TrimPrefix(data, []byte("\ufeff")) // some editors put this byte-order mark there
+	data = bytes.TrimPrefix(data, []byte("\ufeff")) // some editors add a byte-order mark
 	var f struct {
 		Schema string `json:"schema"`
 		QC     string `json:"qc"`
@@ -130,8 +127,8 @@ func (r *Rules) ParseQCFile(data []byte) (*QC, error) {
 	return qc, nil
 }
 
-// compare reads a value of a JSON document, which stands at a place in it, and returns the first
-// difference from what it must be. It consumes want.
+// compareJSON reads the next JSON value, whose path is at, and returns its first difference from want. It modifies
+// want.
 func compareJSON(d *json.Decoder, at string, want any) error {
 	has, err := d.Token()
 	if err != nil {
@@ -179,7 +176,7 @@ func compareJSON(d *json.Decoder, at string, want any) error {
 		switch {
 		case has == want:
 			return nil
-		case fmt.Sprint(has) == fmt.Sprint(want): // a number, or a text of its digits
+		case fmt.Sprint(has) == fmt.Sprint(want): // a number and a string with the same digits
 			return fmt.Errorf("%s is %#v, but the QC has %#v", at, has, want)
 		}
 		return fmt.Errorf("%s is %v, but the QC has %v", at, has, want)
@@ -188,5 +185,4 @@ func compareJSON(d *json.Decoder, at string, want any) error {
 	return err
 }
 
-// below is the place of a key in the object at a place.
 func joinPath(at, key string) string { return strings.TrimPrefix(at+"."+key, ".") }

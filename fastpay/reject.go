@@ -5,71 +5,70 @@ import (
 	"fmt"
 )
 
-// Code names why a payment or message was refused (section 4.6). A Code is
-// itself an error value: wrap it with %w to add the particulars and compare
-// with [errors.Is].
+// Code identifies why a payment or message was refused (section 4.6). A Code is an error: wrap it with %w to add
+// details, and test for it with [errors.Is].
 type Code string
 
 // Error returns the code.
 func (c Code) Error() string { return string(c) }
 
-// The reject codes. Each one stands for one decision of the caller.
+// The reject codes. Each one calls for a different reaction from the submitter.
 const (
-	// InvalidFormat: can never be valid; correct it.
+	// InvalidFormat means that the message can never be valid.
 	InvalidFormat Code = "INVALID_FORMAT"
-	// WrongChain: signed for another chain.
+	// WrongChain means that the message was signed for another chain.
 	WrongChain Code = "WRONG_CHAIN"
-	// WrongCommittee: of a committee that is unknown here or not in office.
+	// WrongCommittee means that the message's committee is unknown or not active.
 	WrongCommittee Code = "WRONG_COMMITTEE"
-	// Expired: valid_before has passed or is too close to settle.
+	// Expired means that valid_before has passed or leaves too little time to settle.
 	Expired Code = "EXPIRED"
-	// NotPaymentTx: well formed, but not a payment this network takes.
+	// NotPaymentTx means that the payment is well formed, but this network does not accept it.
 	NotPaymentTx Code = "NOT_PAYMENT_TX"
-	// ReceivePolicy: the payee's receive policy refuses the money.
+	// ReceivePolicy means that the payee's receive policy refuses the money.
 	ReceivePolicy Code = "RECEIVE_POLICY"
-	// NonceSeqTooLow: the slot was used on the chain.
+	// NonceSeqTooLow means that the slot is already used on the chain.
 	NonceSeqTooLow Code = "NONCE_SEQ_TOO_LOW"
-	// NonceSeqTooHigh: a predecessor is unknown here, or too many are open.
+	// NonceSeqTooHigh means that a predecessor is unknown, or that too many payments of the lane lack a QC.
 	NonceSeqTooHigh Code = "NONCE_SEQ_TOO_HIGH"
-	// Equivocation: the slot or the branch is promised to another payment.
+	// Equivocation means that the slot or the branch is promised to another payment.
 	Equivocation Code = "EQUIVOCATION"
-	// InsufficientFunds: balance, debits and counted credits do not cover it.
+	// InsufficientFunds means that the balance and credits, less pending debits, do not cover the payment.
 	InsufficientFunds Code = "INSUFFICIENT_FUNDS"
-	// MissingParentQC: a cited payment's QC is not held.
+	// MissingParentQC means that the QC of a cited payment is unknown.
 	MissingParentQC Code = "MISSING_PARENT_QC"
-	// InvalidParentQC: a cited payment can never fund this one.
+	// InvalidParentQC means that a cited payment can never fund this one.
 	InvalidParentQC Code = "INVALID_PARENT_QC"
-	// TemporaryUnavailable: not now, for a reason of the validator or of time.
+	// TemporaryUnavailable means that the payment may be accepted later.
 	TemporaryUnavailable Code = "TEMPORARY_UNAVAILABLE"
-	// FeeTooLow: the fee is below the one that the committee requires of this payment.
+	// FeeTooLow means that the fee is below the one that the committee requires of this payment.
 	FeeTooLow Code = "FEE_TOO_LOW"
-	// SponsorUnfunded: the validator's sponsor cannot pay for settling the payment.
+	// SponsorUnfunded means that the validator's sponsor cannot pay for settling the payment.
 	SponsorUnfunded Code = "SPONSOR_UNFUNDED"
-	// BudgetExhausted: the validator has used up its hourly budget for gas.
+	// BudgetExhausted means that the validator has used up its hourly budget for gas.
 	BudgetExhausted Code = "BUDGET_EXHAUSTED"
-	// PayerLimit: the payer has used up the payments that a validator sponsors in an hour.
+	// PayerLimit means that the payer has used up the payments that a validator sponsors in an hour.
 	PayerLimit Code = "PAYER_LIMIT"
-	// SettlementBacklog: the chain would not settle the payment well before its deadline.
+	// SettlementBacklog means that the chain would not settle the payment well before its deadline.
 	SettlementBacklog Code = "SETTLEMENT_BACKLOG"
 )
 
-// Outcomes of handling evidence that refuse nobody's payment.
+// Errors from storing evidence. Neither says anything about the payment's validity.
 var (
-	// ErrKnown: this peer holds it already.
+	// ErrKnown means that this peer already has the evidence.
 	ErrKnown = errors.New("already known")
-	// ErrBusy: a bounded queue is full; the same bytes may be sent again later.
+	// ErrBusy means that a bounded queue is full. The same bytes may be sent again later.
 	ErrBusy = fmt.Errorf("%w: a queue is full: send again later", TemporaryUnavailable)
 )
 
-// Verdict is what gossip does with a message (section 3).
+// Verdict is the action that gossip takes on a message (section 3).
 type Verdict uint8
 
 const (
 	// VerdictAccept forwards the message.
 	VerdictAccept Verdict = iota
-	// VerdictIgnore drops it without blame: an honest relay may have sent it.
+	// VerdictIgnore drops the message without a penalty, because an honest relay may have sent it.
 	VerdictIgnore
-	// VerdictReject drops it and costs the sender score: it can never be valid.
+	// VerdictReject drops a message that can never be valid, and lowers the sender's score.
 	VerdictReject
 )
 
@@ -85,16 +84,16 @@ func (v Verdict) String() string {
 	}
 }
 
-// Class is what follows from an error, everywhere in the product.
+// Class describes how gossip, the HTTP APIs and the commands treat an error.
 type Class struct {
-	Code      Code    // what a submitter is told; empty for success and ErrKnown
-	Verdict   Verdict // what gossip does
+	Code      Code    // returned to the submitter; empty for success and ErrKnown
+	Verdict   Verdict // for gossip
 	Retryable bool    // the same bytes may succeed later
-	HTTP      int     // status of an HTTP answer
+	HTTP      int     // response status
 	Exit      int     // exit code of a command
 }
 
-// Exit codes that belong to a class; the commands define the others.
+// Exit codes of the classes. The commands define further ones.
 const (
 	exitOK       = 0
 	exitOther    = 1
@@ -103,8 +102,7 @@ const (
 	exitConflict = 7
 )
 
-// classes is the one table from sentinel to consequence. A cause that an honest
-// relay cannot know of is never a VerdictReject.
+// classes maps each sentinel error to its class. A fault that an honest relay cannot detect never gets VerdictReject.
 var classes = map[error]Class{
 	InvalidFormat:        {InvalidFormat, VerdictReject, false, 400, exitRejected},
 	WrongChain:           {WrongChain, VerdictReject, false, 400, exitRejected},
@@ -134,9 +132,8 @@ func Codes() []Code {
 		FeeTooLow, SponsorUnfunded, BudgetExhausted, PayerLimit, SettlementBacklog}
 }
 
-// Classify maps err to its class. nil is accepted; an error that wraps no
-// sentinel of this package is a fault of this peer: ignored, retryable, and
-// told to a submitter as TEMPORARY_UNAVAILABLE.
+// Classify returns the class of err. nil is accepted. An error that wraps no sentinel of this package counts as a fault
+// of this peer: it is ignored, retryable, and reported to the submitter as TEMPORARY_UNAVAILABLE.
 func Classify(err error) Class {
 	if err == nil {
 		return Class{Verdict: VerdictAccept, HTTP: 200, Exit: exitOK}
@@ -154,15 +151,15 @@ func Classify(err error) Class {
 	return Class{TemporaryUnavailable, VerdictIgnore, true, 503, exitOther}
 }
 
-// Reject is a refusal as a submitter is told it: the code for programs, the
-// text for people. It is nobody's evidence, since it carries no signature.
+// Reject is a refusal as it is sent to the submitter: a code for programs and a text for people. It is not signed, so
+// it is not evidence.
 type Reject struct {
 	Code      Code
 	Text      string
 	Retryable bool
 }
 
-// RejectOf returns err as a refusal.
+// RejectOf converts err to a refusal.
 func RejectOf(err error) *Reject {
 	c := Classify(err)
 	return &Reject{Code: c.Code, Text: err.Error(), Retryable: c.Retryable}
@@ -174,7 +171,7 @@ func (r *Reject) Error() string { return r.Text }
 // Unwrap returns the code, so that errors.Is(r, code) holds.
 func (r *Reject) Unwrap() error { return r.Code }
 
-// Lasting marks a refusal that no later block ends although its code says otherwise.
+// Lasting marks a refusal as permanent, although its code is normally retryable.
 func Lasting(err error) error { return permanent{err} }
 
 type permanent struct{ error }
@@ -182,16 +179,15 @@ type permanent struct{ error }
 // Unwrap returns the refusal.
 func (l permanent) Unwrap() error { return l.error }
 
-// passing marks a refusal that a later block can end although its code says otherwise.
+// temporary marks a refusal as retryable, although its code is normally permanent.
 type temporary struct{ error }
 
 // Unwrap returns the refusal.
 func (p temporary) Unwrap() error { return p.error }
 
-// refuse returns an error of the code whose text starts with the code.
+// refuse returns an error that wraps code and whose text starts with it.
 func refuse(code Code, format string, args ...any) error {
 	return fmt.Errorf("%w: %s", code, fmt.Sprintf(format, args...))
 }
 
-// invalid returns an InvalidFormat error.
 func invalid(format string, args ...any) error { return refuse(InvalidFormat, format, args...) }

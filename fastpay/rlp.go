@@ -8,21 +8,18 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// What every payment and vote goes through is read and written by hand here: by
-// reflection it would cost a tenth of what its signature does. The rest of the
-// package uses encode and decode.
+// Payments and votes are encoded and decoded by hand, because reflection would cost a tenth as much as verifying their
+// signatures. Other values use encode and decode.
 
-// errList says that a list ends too early, or goes on behind its last field.
 var errList = errors.New("wrong number of values")
 
-// reader takes the values of canonical RLP one after another. The first fault stays;
-// what is read after it is zero.
+// reader reads consecutive values of canonical RLP. After the first error, it keeps that error and returns zero values.
 type reader struct {
 	rest []byte
 	err  error
 }
 
-// readList returns a reader of the values of data, which is one list.
+// readList returns a reader for the elements of data, which must be exactly one list.
 func readList(data []byte) reader {
 	content, rest, err := rlp.SplitList(data)
 	if err == nil && len(rest) > 0 {
@@ -31,7 +28,7 @@ func readList(data []byte) reader {
 	return reader{content, err}
 }
 
-// list returns a reader of the next value, a list.
+// list returns a reader for the next value, which must be a list.
 func (r *reader) list() reader {
 	if r.err != nil {
 		return reader{err: r.err}
@@ -41,7 +38,7 @@ func (r *reader) list() reader {
 	return reader{content, r.err}
 }
 
-// raw returns the bytes of the next value, whatever it is.
+// raw returns the encoding of the next value.
 func (r *reader) raw() []byte {
 	if r.err != nil {
 		return nil
@@ -110,7 +107,7 @@ func (r *reader) hashes() []common.Hash {
 // more reports whether the list has another value.
 func (r *reader) more() bool { return r.err == nil && len(r.rest) > 0 }
 
-// end returns the first fault; a list that goes on is one.
+// end returns the first error, or an error if values remain.
 func (r *reader) end() error {
 	if r.err == nil && len(r.rest) > 0 {
 		r.err = errList
@@ -154,7 +151,7 @@ func appendList(dst []byte, size int) []byte {
 	return appendLength(dst, 0xf7, size)
 }
 
-// appendLength appends a length above 55 behind the byte that counts its own bytes.
+// appendLength appends the header for a length above 55: a byte that encodes the length's size, then the length.
 func appendLength(dst []byte, base byte, n int) []byte {
 	switch {
 	case n < 1<<8:

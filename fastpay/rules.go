@@ -13,42 +13,42 @@ import (
 // Asset is a TIP-20 token that the network settles.
 type Asset struct {
 	Address   common.Address
-	MinAmount uint256.Int // token units; a payment below is refused
+	MinAmount uint256.Int // the smallest payment, in token units
 }
 
-// Config is the part of the network file that decides what is valid and when a
-// validator signs. Times are in seconds.
+// Config is the part of the network file that determines which payments are valid and when a validator votes. Times are
+// in seconds.
 type Config struct {
-	Committees []*Committee // by epoch, ascending; none starts before its predecessor ends
+	Committees []*Committee // in ascending order of epoch, without overlaps
 	Assets     []Asset
-	MaxFees    []uint256.Int    // the max_fee values a payment may name
-	Sponsors   []common.Address // accounts of the members' sponsors, which may not pay
+	MaxFees    []uint256.Int    // the max_fee values that a payment may use
+	Sponsors   []common.Address // the validators' sponsor accounts, which may not pay
 
-	// MinSettle is the least time a payment must have to go when it is signed:
-	// at least three block times, the finality lag and three seconds.
+	// MinSettle is the minimum remaining lifetime of a payment at the time of voting. It is at least three block times
+	// plus the finality lag plus three seconds.
 	MinSettle uint64
-	// LeastSettle is the least that MinSettle could be on this chain. Payments that end with the office of their
-	// committee need no more. 0: it is MinSettle.
+	// LeastSettle is the lowest MinSettle that this chain would allow. It applies to payments that expire when a
+	// successor becomes active. 0 selects MinSettle.
 	LeastSettle uint64
-	// MaxLife is the most time a payment may have to go when it is signed. A
-	// slot stays taken that long if its payment never certifies.
+	// MaxLife is the maximum remaining lifetime of a payment at the time of voting. A payment that is never certified
+	// blocks its slot for that long.
 	MaxLife uint64
-	// DefaultLife is what a wallet gives a payment.
+	// DefaultLife is the lifetime that a wallet gives a payment.
 	DefaultLife uint64
 }
 
-// Rules are the rules that all peers of one network share. They verify what
-// comes off the wire. Nothing of them changes but that committees follow each other; safe for concurrent use.
+// Rules holds the rules that all peers of a network share, and verifies untrusted messages against them. Only the list
+// of committees changes. Safe for concurrent use.
 type Rules struct {
 	cfg    Config
 	assets map[common.Address]Asset
 	keys   map[uint256.Int]common.Address // assets by the nonce key of their payment lanes
 
-	epochsMu sync.Mutex // held by who replaces offices
+	epochsMu sync.Mutex // serializes writers of epochs
 	epochs   atomic.Pointer[epochs]
 }
 
-// NewRules checks and builds the rules.
+// NewRules validates cfg and builds the rules.
 func NewRules(cfg Config) (*Rules, error) {
 	if cfg.LeastSettle == 0 {
 		cfg.LeastSettle = cfg.MinSettle
@@ -102,7 +102,7 @@ func NewRules(cfg Config) (*Rules, error) {
 	return r, nil
 }
 
-// ChainID is the chain of the network.
+// ChainID returns the id of the network's chain.
 func (r *Rules) ChainID() uint64 { return r.cfg.Committees[0].ChainID() }
 
 // LaneKind returns the lane kind of the first committee. If it is [VaultLane], it is the kind of every committee.
@@ -111,7 +111,7 @@ func (r *Rules) LaneKind() LaneKind { return r.cfg.Committees[0].LaneKind() }
 // Assets returns the listed assets. Do not modify.
 func (r *Rules) Assets() []Asset { return r.cfg.Assets }
 
-// MaxFee is the max_fee, in attodollars per gas, that a wallet names.
+// MaxFee returns the max_fee that a wallet uses in ordinary accounts, in attodollars per gas.
 func (r *Rules) MaxFee() uint256.Int { return r.cfg.MaxFees[0] }
 
 // MaxFeeFor returns the max_fee that a wallet sets in a payment for committee c: [Rules.MaxFee], or 0 in a vault, where
@@ -123,27 +123,26 @@ func (r *Rules) MaxFeeFor(c *Committee) uint256.Int {
 	return r.MaxFee()
 }
 
-// MinSettle, MaxLife and DefaultLife are in seconds; see [Config].
+// MinSettle returns [Config.MinSettle].
 func (r *Rules) MinSettle() uint64 { return r.cfg.MinSettle }
 
-// MaxLife is the most time, in seconds, that a payment may have to go.
+// MaxLife returns [Config.MaxLife].
 func (r *Rules) MaxLife() uint64 { return r.cfg.MaxLife }
 
-// DefaultLife is the life, in seconds, that a wallet gives a payment.
+// DefaultLife returns [Config.DefaultLife].
 func (r *Rules) DefaultLife() uint64 { return r.cfg.DefaultLife }
 
-// committee returns the committee that an object off the wire names.
+// committee returns the committee that an untrusted message names.
 func (r *Rules) committee(id common.Hash) (*Committee, error) {
 	c, ok := r.Committee(id)
 	if !ok {
-		// It may have followed, and this party hears of it in a moment.
+		// It may be a new committee that this peer is about to learn of.
 		return nil, temporary{refuse(WrongCommittee, "committee %s is not in this network file: update it", short(id))}
 	}
 	return c, nil
 }
 
-// LaneOf returns the lane of an asset of this network whose transactions use
-// the sender's nonce key.
+// LaneOf returns the sender's lane that uses the given nonce key, if the key belongs to one of this network's assets.
 func (r *Rules) LaneOf(sender common.Address, nonceKey uint256.Int) (Lane, bool) {
 	if asset, ok := r.keys[nonceKey]; ok {
 		return Lane{r.ChainID(), asset, sender}, true
@@ -162,8 +161,8 @@ func (r *Rules) LaneOf(sender common.Address, nonceKey uint256.Int) (Lane, bool)
 	return Lane{}, false
 }
 
-// NonceKeys returns the keys of all lanes, which do not depend on their owners: one for each asset, and
-// for sub-block lanes one for each member too. There are more once a successor has taken office.
+// NonceKeys returns the nonce keys of all lanes. They do not depend on the owner: there is one for each asset or, with
+// sub-block lanes, one for each asset and validator. The list can grow when a successor becomes active.
 func (r *Rules) NonceKeys() []uint256.Int {
 	var keys []uint256.Int
 	add := func(key uint256.Int) {
@@ -186,8 +185,8 @@ func (r *Rules) NonceKeys() []uint256.Int {
 	return keys
 }
 
-// checkPolicy applies the rules of the network file, which another network may
-// set otherwise: a relay that has an older file is not to blame.
+// checkPolicy applies the rules that depend on the network file. A violation does not penalize the relay, which may
+// have an older file.
 func (r *Rules) checkPolicy(e *Envelope) error {
 	a, ok := r.assets[e.Asset]
 	if !ok {
@@ -200,7 +199,7 @@ func (r *Rules) checkPolicy(e *Envelope) error {
 		return refuse(NotPaymentTx, "sender %s is a sponsor's account, which cannot pay through the network", e.Sender)
 	}
 	if c, ok := r.Committee(e.CommitteeID); ok && !c.traits.signsMaxFee {
-		return nil // who settles names the fee
+		return nil // Envelope.check has required 0
 	}
 	for i := range r.cfg.MaxFees {
 		if e.MaxFee.Eq(&r.cfg.MaxFees[i]) {

@@ -7,31 +7,29 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxRoots is the number of signatures after which the older half of what is remembered
-// goes: those of some seconds at the highest rate.
+// maxCachedSigs is the cache's size: a few seconds of signatures at the highest rate. When it is full, the older half
+// is dropped.
 const maxCachedSigs = 4_096
 
-// roots remembers whose signatures over roots of batches have been verified: a batch comes
-// as a whole, as excerpts and as certificates, and its one signature costs more than all
-// the rest of it. nil remembers nothing. Safe for concurrent use.
+// sigCache remembers verified batch signatures. The same batch arrives whole, as excerpts and as certificates, and its
+// signature costs more to verify than everything else. A nil cache remembers nothing. Safe for concurrent use.
 type sigCache struct {
-	mu         sync.Mutex // guards what follows
+	mu         sync.Mutex
 	young, old map[common.Hash]struct{}
 }
 
-// trusted are the roots of what this peer verified before it stored it: their signatures are
-// taken for good.
+// skipVerify is passed in place of a cache to skip verifying votes that this peer verified before it stored them.
 var skipVerify = new(sigCache)
 
 func newSigCache() *sigCache { return &sigCache{young: make(map[common.Hash]struct{})} }
 
-// verify reports whether a member signed the root of a batch.
+// verify reports whether a validator signed the root of a batch.
 func (r *sigCache) verify(c *Committee, signer, count int, root common.Hash, signature *[64]byte) bool {
 	digest := c.scheme.voteDigest(c, c.Key(signer), count, root)
 	if r == nil {
 		return c.scheme.verifyVote(c, signer, digest, *signature)
 	}
-	// With the member's key the two together are all that is verified.
+	// The digest, the signature and the key determine the result.
 	var both [128]byte
 	copy(both[:], digest[:])
 	copy(both[32:], signature[:])

@@ -5,40 +5,37 @@ import (
 	"strings"
 )
 
-// Stage is how far a payment has come, derived from evidence and never stored
-// as a claim (section 6). Peers with the same evidence and block derive the same
-// stage, QUEUED_ONCHAIN aside, which is local.
+// Stage is a payment's progress (section 6). It is always derived from evidence and never stored. Peers with the same
+// evidence and block derive the same stage, except for QUEUED_ONCHAIN, which is local.
 type Stage string
 
 const (
-	// StageUnknown: no evidence about the payment, or no vote seen.
+	// StageUnknown means that the payment is unknown or has no votes.
 	StageUnknown Stage = ""
-	// StageAccepted: at least one valid vote is held.
+	// StageAccepted means that the payment has at least one valid vote.
 	StageAccepted Stage = "ACCEPTED"
-	// StageCertified: a QC is held. It is conditional until the chain has it.
+	// StageCertified means that the payment has a QC. It is conditional until the chain executes it.
 	StageCertified Stage = "CERTIFIED"
-	// StageQueuedOnchain: certified, and this peer has handed it to its node.
+	// StageQueuedOnchain means that the payment is certified and this peer has submitted it to its chain node.
 	StageQueuedOnchain Stage = "QUEUED_ONCHAIN"
-	// StageIncluded: executed in a block that is not final yet. It may regress.
+	// StageIncluded means that a block that is not final yet has executed the payment. A reorg can undo that.
 	StageIncluded Stage = "INCLUDED"
-	// StageFinalized: executed in a finalized block.
+	// StageFinalized means that a finalized block has executed the payment.
 	StageFinalized Stage = "FINALIZED"
-	// StageRejected: members refused it for good, so that no quorum is left, or its QC outlives the
-	// epoch of its committee.
+	// StageRejected means that permanent refusals leave no quorum, or that the payment's QC outlives its committee's
+	// epoch.
 	StageRejected Stage = "REJECTED"
-	// StageExpired: a finalized block's time reached valid_before with the slot unused,
-	// or a block after that time was the first to use it. In a vault a certified payment also
-	// expires with its pending predecessor.
+	// StageExpired means that the slot was still unused when a finalized block reached valid_before, or was first used
+	// after that time. In a vault a certified payment also expires when its pending predecessor does.
 	StageExpired Stage = "EXPIRED"
-	// StageFailed: executed without effect, through no foreign transaction that is
-	// known; the slot is burnt.
+	// StageFailed means that the payment executed without effect and used up its slot, and that no known foreign
+	// transaction caused this.
 	StageFailed Stage = "FAILED"
-	// StageConflicted: something foreign took the slot or the money.
+	// StageConflicted means that a foreign transaction took the slot or the money.
 	StageConflicted Stage = "CONFLICTED"
 )
 
-// stages is the one table of what follows from a stage alone: in the order of a payment's life, and
-// then its bad ends.
+// stages holds the properties of each stage: first the stages of a successful payment in order, then the failures.
 var stages = []stageRow{
 	{StageUnknown, 0, false, false, "none", "it does not have a quorum of votes yet"},
 	{StageAccepted, 1, false, false, "none", "it does not have a quorum of votes yet"},
@@ -59,14 +56,14 @@ const conditionalRisk = "until it is in a finalized block, it can be voided by a
 
 type stageRow struct {
 	stage     Stage
-	rank      int  // on the way of a payment that goes well; 0 off it
-	terminal  bool // changed only by a reorganisation
-	executed  bool // by a chain transaction of its own
+	rank      int  // position among the stages of a successful payment; 0 for others
+	terminal  bool // only a reorg can change it
+	executed  bool // the payment's own chain transaction was executed
 	guarantee string
-	why       string // for people
+	why       string // explains the guarantee to people
 }
 
-// row is the stage's row in the table; a word that is no stage has that of StageUnknown.
+// row returns the stage's properties, or those of StageUnknown if s is not a stage.
 func (s Stage) row() *stageRow {
 	for i := range stages {
 		if stages[i].stage == s {
@@ -76,8 +73,7 @@ func (s Stage) row() *stageRow {
 	return &stages[0]
 }
 
-// Stages returns all that evidence can come to, in the order of a payment's life, and then
-// its bad ends.
+// Stages returns all stages except StageUnknown: first those of a successful payment in order, then the failures.
 func Stages() []Stage {
 	out := make([]Stage, 0, len(stages))
 	for _, row := range stages[1:] {
@@ -86,7 +82,7 @@ func Stages() []Stage {
 	return out
 }
 
-// ParseStage reads a stage that a person wrote, in either case.
+// ParseStage parses the name of a stage, ignoring case.
 func ParseStage(text string) (Stage, error) {
 	var names []string
 	for _, s := range Stages() {
@@ -98,35 +94,33 @@ func ParseStage(text string) (Stage, error) {
 	return StageUnknown, fmt.Errorf("%q is not a stage: use one of %s", text, strings.Join(names, ", "))
 }
 
-// Terminal reports whether the stage can change only by a reorganisation of
-// blocks that are not final.
+// Terminal reports whether the stage can change only through a reorg of blocks that are not final.
 func (s Stage) Terminal() bool { return s.row().terminal }
 
-// Rank orders the stages of a payment that goes well: 0 for an unknown one and for
-// every stage off that way, then rising to FINALIZED.
+// Rank orders the stages of a successful payment, rising to FINALIZED. It returns 0 for StageUnknown and the failures.
 func (s Stage) Rank() int { return s.row().rank }
 
-// BadEnd reports whether a payment has ended, and not with FINALIZED.
+// BadEnd reports whether the stage is terminal and not FINALIZED.
 func (s Stage) BadEnd() bool {
 	row := s.row()
 	return row.terminal && row.rank == 0
 }
 
-// Executed reports whether a chain transaction has executed the payment, with effect or without.
+// Executed reports whether a chain transaction has executed the payment, with or without effect.
 func (s Stage) Executed() bool { return s.row().executed }
 
-// Guarantee returns what the stage is worth to the payee, "none", "conditional" or "final", and why,
-// for people. Of a bad end [StageEvidence] tells more.
+// Guarantee returns the guarantee that the stage gives the payee ("none", "conditional" or "final") and an explanation
+// for people. For a failed payment, [StageEvidence] has more details.
 func (s Stage) Guarantee() (word, why string) {
 	row := s.row()
 	return row.guarantee, row.why
 }
 
-// untilBlock says what a certificate is worth where the money is in a vault.
+// securedRisk explains the guarantee of a certified payment in a vault.
 const securedRisk = "the payer cannot take it back: it is lost only if no block executes it before its deadline, or if the issuer " +
 	"freezes its payer or the payer of a payment that it depends on"
 
-// GuaranteeOf is [Stage.Guarantee] for a payment of a committee. Where its money is in a vault, "secured" stands for
+// GuaranteeOf is like [Stage.Guarantee] for a payment of this committee. In a vault it returns "secured" instead of
 // "conditional".
 func (c *Committee) GuaranteeOf(s Stage) (word, why string) {
 	if word, why = s.Guarantee(); word == conditional {

@@ -11,17 +11,17 @@ import (
 // MaxSuccession bounds a succession, in bytes: the largest proposal and the signatures of 1,024 members.
 const MaxSuccession = MaxProposal + 80<<10
 
-// Succession says which committee has followed another one: a proposal with the signatures of a quorum of the
-// one before. Each member signs once that is settled by final blocks. Whoever knows the one committee needs no
-// more to know the other, and no chain. Immutable; safe for concurrent use.
+// Succession proves a committee change: it is a proposal with the signatures of a quorum of the previous committee.
+// Validators sign once finalized blocks have made the change irreversible. The previous committee suffices to verify
+// it, without the chain. Immutable; safe for concurrent use.
 type Succession struct {
 	proposal *Proposal
 	votes    []Word
 	raw      []byte
 }
 
-// Word is a member's signature for a successor. In a vault it is two, one behind the other: that of [SuccessionDigest],
-// which alone covers the seats, and the voter's of [VaultSuccessorDigest], which the contract reads.
+// Word is a validator's succession vote: its signature of [SuccessionDigest]. In a vault, the signature of
+// [VaultSuccessorDigest] for the contract is appended. Only the first signature covers the seats.
 type Word struct {
 	Signer    uint64
 	Signature []byte
@@ -33,13 +33,12 @@ type successionBody struct {
 	Votes   []Word       // ascending by signer
 }
 
-// SuccessionDigest is what a member of a committee signs with Ed25519 once the successor's office has begun.
+// SuccessionDigest returns the digest that a validator signs with Ed25519 once the successor's epoch has started.
 func SuccessionDigest(predecessor, proposal common.Hash) common.Hash {
 	return H(tagSuccession, predecessor[:], proposal[:])
 }
 
-// VerifyWord returns an error if a word is no member's for a successor, where money is in ordinary accounts; see
-// [Committee.VerifyWordFor].
+// VerifyWord verifies a succession vote in ordinary accounts. See also [Committee.VerifyWordFor].
 func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 	signer, err := c.signer(w.Signer)
 	if err != nil {
@@ -51,8 +50,8 @@ func (c *Committee) VerifyWord(proposal common.Hash, w Word) error {
 	return nil
 }
 
-// VerifyWordFor returns an error if a word is no member's for a proposed successor. In a vault it counts only if the
-// contract takes it too.
+// VerifyWordFor verifies a succession vote for a proposal. In a vault, the signature for the contract must be valid
+// too.
 func (c *Committee) VerifyWordFor(p *Proposal, w Word) error {
 	if size := c.traits.successionVoteSize; len(w.Signature) != size {
 		return invalid("succession: a signature has %d bytes: must have %d", len(w.Signature), size)
@@ -67,8 +66,8 @@ func (c *Committee) VerifyWordFor(p *Proposal, w Word) error {
 	return nil
 }
 
-// NewSuccession puts together what verified words say. They ascend by signer. It returns nil if they weigh less
-// than the quorum.
+// NewSuccession assembles a succession from verified votes, which must be ordered by signer index. It returns nil if
+// their weight is below the quorum.
 func (c *Committee) NewSuccession(p *Proposal, votes []Word) *Succession {
 	weight := uint64(0)
 	for _, w := range votes {
@@ -80,7 +79,7 @@ func (c *Committee) NewSuccession(p *Proposal, votes []Word) *Succession {
 	return &Succession{p, slices.Clone(votes), encode(&successionBody{p.content, votes})}
 }
 
-// ParseSuccession decodes and verifies which committee has followed this one.
+// ParseSuccession decodes and verifies a succession from this committee to the next.
 func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 	if len(raw) > MaxSuccession {
 		return nil, invalid("succession has %d bytes: must be at most %d", len(raw), MaxSuccession)
@@ -112,11 +111,11 @@ func (c *Committee) ParseSuccession(raw []byte) (*Succession, error) {
 	return &Succession{p, body.Votes, raw}, nil
 }
 
-// Proposal is what was chosen, with the new committee.
+// Proposal returns the chosen proposal, which contains the new committee.
 func (s *Succession) Proposal() *Proposal { return s.proposal }
 
-// VaultWords returns the part of each word that the contract of a vault reads, ascending by signer; none without a vault.
-// Do not modify the signatures.
+// VaultWords returns the signatures that a vault contract verifies, ordered by signer index, or nil if there is no
+// vault. Do not modify the signatures.
 func (s *Succession) VaultWords() (parts []Word) {
 	for _, w := range s.votes {
 		if len(w.Signature) > ed25519.SignatureSize {
@@ -126,10 +125,10 @@ func (s *Succession) VaultWords() (parts []Word) {
 	return parts
 }
 
-// Encode returns the succession as it is passed on and stored. Do not modify.
+// Encode returns the succession's wire and storage form. Do not modify.
 func (s *Succession) Encode() []byte { return s.raw }
 
-// ProposalOf returns what a succession says that was verified before.
+// ProposalOf returns the proposal in an encoded succession. It does not verify the signatures.
 func ProposalOf(succession []byte) (*Proposal, error) {
 	var body successionBody
 	if err := decode("succession", succession, &body); err != nil {

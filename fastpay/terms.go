@@ -82,7 +82,6 @@ func (t *terms) DecodeRLP(s *rlp.Stream) error {
 	return nil
 }
 
-// terms returns the committee's terms, with the defaults of a committee that names none.
 func (c *Committee) terms() *terms {
 	if c.body.Terms == nil {
 		return &defaultTerms
@@ -90,10 +89,9 @@ func (c *Committee) terms() *terms {
 	return c.body.Terms
 }
 
-// usualTerms are the terms of a committee that names none.
 var defaultTerms = terms{gas: defaultGas}
 
-// withTerms returns a copy of the committee with other terms, and the id that follows from them.
+// withTerms returns a copy of the committee with the given terms and the resulting id.
 func (c *Committee) withTerms(t terms) (*Committee, error) {
 	if err := c.checkTerms(&t); err != nil {
 		return nil, fmt.Errorf("committee: %w", err)
@@ -132,15 +130,15 @@ func (c *Committee) checkTerms(t *terms) error {
 	return nil
 }
 
-// WithGas returns a committee with the same members and times whose payments have other gas than the
-// usual, a tip of 0 and a limit of [PaymentGas]. It has another id.
+// WithGas returns a copy of the committee whose payments use the given gas settings instead of the default, a tip of 0
+// and a limit of [PaymentGas]. Different settings give a different id.
 func (c *Committee) WithGas(g Gas) (*Committee, error) {
 	t := *c.terms()
 	t.gas = g
 	return c.withTerms(t)
 }
 
-// WithFees returns a committee with the same members and times that requires fees. It has another id.
+// WithFees returns a copy of the committee that requires the given fees. Different fees give a different id.
 //
 // In ordinary accounts the fees are paid to the members' sponsors, which are listed by signer index, and the gas limit
 // must be at least [FeePaymentGas]. A vault pays them to the account that settles, and sponsors is ignored.
@@ -156,7 +154,7 @@ func (c *Committee) WithFees(fees Fees, sponsors []common.Address) (*Committee, 
 // Gas returns the tip and gas limit of the chain transactions of the committee's payments.
 func (c *Committee) Gas() Gas { return c.terms().gas }
 
-// committee checks and builds the committee that was decoded from its RLP form.
+// committee validates a decoded body and builds its committee.
 func (b *committeeBody) committee() (*Committee, error) {
 	t := b.Terms
 	if b.LaneKind == VaultLane {

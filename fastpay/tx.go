@@ -12,8 +12,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Tx is a verified FastPayTx: an envelope of a known committee with its payer's
-// valid signature. Immutable; safe for concurrent use.
+// Tx is a verified FastPayTx: an envelope for a known committee with its payer's valid signature. Immutable; safe for
+// concurrent use.
 type Tx struct {
 	env       Envelope
 	signature []byte
@@ -27,7 +27,6 @@ type txBody struct {
 	Signature []byte
 }
 
-// encode returns the bytes of a FastPayTx.
 func (b *txBody) encode() []byte {
 	var buf [maxEnvelope]byte
 	env := b.Envelope.appendTo(buf[:0])
@@ -36,8 +35,7 @@ func (b *txBody) encode() []byte {
 	return appendString(out, b.Signature)
 }
 
-// decode reads what encode writes, and nothing else. The signature is a part of raw. It
-// returns the envelope's bytes.
+// decode accepts only the encoding that encode writes, and returns the envelope's bytes. The signature aliases raw.
 func (b *txBody) decode(raw []byte) (envelope []byte, err error) {
 	r := readList(raw)
 	envelope = r.raw()
@@ -66,10 +64,10 @@ func (r *Rules) SignTx(e Envelope, key *ecdsa.PrivateKey) (*Tx, error) {
 	return &Tx{env: e, signature: sig, id: id, lane: e.Lane().ID()}, nil
 }
 
-// TxID is the one identity of a payment of the committee.
+// TxID returns the id of a payment for this committee.
 func (c *Committee) TxID(e *Envelope) ID { return c.scheme.txID(c, *e, nil) }
 
-// TxID is the identity of a payment of one of the network's committees.
+// TxID returns the id of a payment for any of the network's committees.
 func (r *Rules) TxID(e *Envelope) ID {
 	if c, known := r.Committee(e.CommitteeID); known {
 		return c.TxID(e)
@@ -77,15 +75,15 @@ func (r *Rules) TxID(e *Envelope) ID {
 	return e.ID()
 }
 
-// NewTx puts an envelope and the signature that its payer made elsewhere together, and
-// verifies the payment. It fails where [Rules.ParseTx] would.
+// NewTx combines an envelope with a signature that its payer created elsewhere, and verifies the payment. It fails
+// where [Rules.ParseTx] would.
 func (r *Rules) NewTx(e Envelope, signature []byte) (*Tx, error) {
 	body := txBody{e, signature}
 	return r.ParseTx(body.encode())
 }
 
-// CheckEnvelope applies everything that does not depend on the signature: form, a known
-// committee and the rules of the network. Only an envelope that passes is worth signing.
+// CheckEnvelope applies all checks that do not need the signature: the format, a known committee and the network's
+// rules. Call it before signing.
 func (r *Rules) CheckEnvelope(e *Envelope) error {
 	_, err := r.checkEnvelope(e, r.checkPolicy)
 	return err
@@ -109,8 +107,8 @@ func (r *Rules) ParseTx(raw []byte) (*Tx, error) {
 	return r.parseTx(raw, r.checkPolicy, noMemory{})
 }
 
-// parseTx asks a policy once the form is good and before the signature is
-// verified, which costs the most. What is held is not verified again.
+// parseTx calls policy after the format checks and before verifying the signature, which costs the most. A payment that
+// held already has is not verified again.
 func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory) (*Tx, error) {
 	var body txBody
 	envelope, err := body.decode(raw)
@@ -124,9 +122,8 @@ func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory) (
 	return verifyTx(c, &body, c.scheme.txID(c, body.Envelope, envelope), held)
 }
 
-// verifyTx checks the payer's signature over the chain transaction that the
-// envelope stands for. The body's form has been checked. A payment that is held comes back
-// as the very value that is.
+// verifyTx checks the payer's signature of a body whose format is valid. If held has the same payment, it returns that
+// value.
 func verifyTx(c *Committee, body *txBody, id ID, held Memory) (*Tx, error) {
 	if tx, ok := held.Tx(id); ok && bytes.Equal(tx.signature, body.Signature) {
 		return tx, nil
@@ -154,53 +151,52 @@ func (b *txBody) tx(id ID) *Tx {
 	return &Tx{env: b.Envelope, signature: bytes.Clone(b.Signature), id: id, lane: b.Envelope.Lane().ID()}
 }
 
-// ID is the tx id.
+// ID returns the tx id.
 func (t *Tx) ID() ID { return t.id }
 
-// Envelope returns a copy of what the payer authorised. Do not modify Parents.
+// Envelope returns a copy of the signed envelope. Do not modify its Parents.
 func (t *Tx) Envelope() Envelope { return t.env }
 
-// LaneID is the id of the lane the payment stands in.
+// LaneID returns the id of the payment's lane.
 func (t *Tx) LaneID() common.Hash { return t.lane }
 
-// Lane is the lane the payment stands in.
+// Lane returns the payment's lane.
 func (t *Tx) Lane() Lane { return t.env.Lane() }
 
-// Seq is the slot in the lane.
+// Seq returns the payment's slot in its lane.
 func (t *Tx) Seq() uint64 { return t.env.Seq }
 
-// CommitteeID names the committee that the payment is for.
+// CommitteeID returns the id of the payment's committee.
 func (t *Tx) CommitteeID() common.Hash { return t.env.CommitteeID }
 
-// Sender is the payer.
+// Sender returns the payer.
 func (t *Tx) Sender() common.Address { return t.env.Sender }
 
-// Recipient is the payee.
+// Recipient returns the payee.
 func (t *Tx) Recipient() common.Address { return t.env.Recipient }
 
-// Amount is in token units.
+// Amount returns the amount in token units.
 func (t *Tx) Amount() uint256.Int { return t.env.Amount }
 
-// Signature is the payer's, as the chain wants it. Do not modify.
+// Signature returns the payer's signature in the chain's encoding. Do not modify.
 func (t *Tx) Signature() []byte { return t.signature }
 
-// Encode returns the canonical bytes `[envelope, signature]`. They are made each time: kept, they
-// would be a sixth of what a payment needs.
+// Encode returns the canonical bytes `[envelope, signature]`. They are computed on each call, because storing them
+// would take a sixth of a payment's memory.
 func (t *Tx) Encode() []byte {
 	body := txBody{t.env, t.signature}
 	return body.encode()
 }
 
-// Transaction is the chain transaction with the payer's signature, ready for a
-// sponsor's. The caller owns it.
+// Transaction returns the chain transaction with the payer's signature, ready for a sponsor to sign. The caller owns
+// it.
 func (t *Tx) Transaction(c *Committee) *tx76.Transaction {
 	tx := t.env.Transaction(c)
 	tx.Signature = t.signature
 	return tx
 }
 
-// Payment is one verified item of a tx message: a payment and the QCs of
-// parents that its sender sends along.
+// Payment is one verified item of a tx message: a payment, and the QCs of any parents that were sent with it.
 type Payment struct {
 	Tx      *Tx
 	Parents []*QC
@@ -240,8 +236,8 @@ func (r *Rules) ParsePayment(item []byte) (Payment, error) {
 	return NewVerifier(r, nil).ParsePayment(item)
 }
 
-// parentError classifies the fault of a parent QC: one of a committee or a
-// policy that this peer does not know is not the sender's fault.
+// parentError classifies an error in a parent's QC. An unknown committee or a differing network file is not the
+// sender's fault, so those errors keep their code.
 func parentError(i int, err error) error {
 	if Classify(err).Verdict == VerdictReject {
 		return refuse(InvalidParentQC, "parent %d: %v", i, err)
@@ -261,8 +257,7 @@ func (p Payment) Encode() []byte {
 	return append(appendList(out, len(parents)), parents...)
 }
 
-// EncodePayments returns a tx message. The caller keeps to MaxPayments and
-// MaxMessageSize.
+// EncodePayments returns a tx message. The caller must respect MaxPayments and MaxMessageSize.
 func EncodePayments(payments []Payment) []byte {
 	var items []byte
 	for _, p := range payments {

@@ -10,7 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
-// Hashes of the contract's types and of what its members sign.
+// EIP-712 type hashes and domain tags, as the contract defines them.
 var (
 	vaultDomain  = crypto.Keccak256Hash([]byte("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)"))
 	vaultName    = crypto.Keccak256Hash([]byte("Allegro"))
@@ -30,16 +30,16 @@ var (
 
 const vaultContextType = "Context(bytes32 prev,uint64 restart,bytes32[] parents,bytes32 note)"
 
-// maxVaultMembers is how many members the contract counts.
+// maxVaultMembers is the size of the largest committee that the contract supports.
 const maxVaultMembers = 256
 
-// NewVaultCommittee checks and builds a committee whose payments are in a version 1 vault. The NodeKey of each member is
-// [VaultVoter] of its vote key.
+// NewVaultCommittee validates and builds a committee for a version 1 vault. Each member's NodeKey is the [VaultVoter]
+// of its [VaultKey].
 func NewVaultCommittee(chainID, epoch, start, end uint64, vault common.Address, members []Member) (*Committee, error) {
 	return newVaultCommittee(chainID, epoch, start, end, terms{vault: vault, version: 1}, members)
 }
 
-// NewVaultCommitteeV2 is [NewVaultCommittee] for a version 2 vault, whose payments can carry a fee.
+// NewVaultCommitteeV2 is like [NewVaultCommittee] for a version 2 vault, whose payments can carry a fee.
 func NewVaultCommitteeV2(chainID, epoch, start, end uint64, vault common.Address, members []Member) (*Committee, error) {
 	return newVaultCommittee(chainID, epoch, start, end, terms{vault: vault, version: 2}, members)
 }
@@ -71,25 +71,24 @@ func newVaultCommittee(chainID, epoch, start, end uint64, t terms, members []Mem
 	return c.withTerms(t)
 }
 
-// Vault is the contract that has the money of the committee's payments; the zero address if they are in ordinary
-// accounts.
+// Vault returns the address of the contract that holds the network's money, or the zero address in ordinary accounts.
 func (c *Committee) Vault() common.Address { return c.terms().vault }
 
 // VaultVersion returns the version of the vault contract, 1 or 2. It returns 0 in ordinary accounts.
 func (c *Committee) VaultVersion() int { return c.terms().version }
 
-// VaultKey is the key by which a member votes where a contract reads that, made of its vote key.
+// VaultKey derives from a vote key the secp256k1 key with which the validator votes in a vault.
 func VaultKey(key ed25519.PrivateKey) (*ecdsa.PrivateKey, error) {
 	secret := H(tagVaultKey, key.Seed())
-	return crypto.ToECDSA(secret[:]) // one of 2^128 is none
+	return crypto.ToECDSA(secret[:]) // fails with a probability of 2^-128
 }
 
-// VaultVoter is what a committee says of such a key: its address, with zeros before.
+// VaultVoter returns the NodeKey for a [VaultKey]: its address, left-padded with zeros.
 func VaultVoter(key *ecdsa.PrivateKey) [32]byte {
 	return addressWord(crypto.PubkeyToAddress(key.PublicKey))
 }
 
-// words joins what Solidity's abi.encode puts one after the other.
+// abiWords concatenates 32-byte words like Solidity's abi.encode.
 func abiWords(all ...common.Hash) []byte { return concatHashes(all) }
 
 func addressWord(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
@@ -99,8 +98,8 @@ func wordOf(x uint64) (h common.Hash) {
 	return h
 }
 
-// VaultBody is the hash by which the contract knows all of a committee that it does not look at. In version 2 it
-// leaves out the vault's address, which is derived from the first committee's hash.
+// VaultBody returns the hash of the whole committee, which commits the contract to the fields that it does not
+// interpret. In version 2 it leaves out the vault's address, which is derived from the first committee's hash.
 func (c *Committee) VaultBody() common.Hash {
 	body := c.body
 	if c.VaultVersion() == 2 {
@@ -116,7 +115,7 @@ func domainOf(chainID uint64, t *terms) common.Hash {
 	return crypto.Keccak256Hash(abiWords(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault)))
 }
 
-// VaultContext is the hash of what the contract does not look at of a payment.
+// VaultContext returns the hash of the payment's fields that the contract does not interpret.
 func (e *Envelope) VaultContext() common.Hash {
 	parents := noParents
 	if len(e.Parents) > 0 {
@@ -125,13 +124,13 @@ func (e *Envelope) VaultContext() common.Hash {
 	return crypto.Keccak256Hash(abiWords(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note))
 }
 
-// VaultSuccessorDigest is what members sign so that the contract knows who follows them.
+// VaultSuccessorDigest returns the digest that validators sign to register the next committee with the contract.
 func VaultSuccessorDigest(old, next common.Hash) common.Hash {
 	return crypto.Keccak256Hash(abiWords(vaultSuccessor, old, next))
 }
 
-// SignForVault signs a digest in the short form of EIP-2098, which the contract takes: r, then s with the parity of y
-// in its highest bit.
+// SignForVault signs a digest in the compact form of EIP-2098, which the contract requires: r, then s with the parity
+// of y in its highest bit.
 func SignForVault(digest common.Hash, key *ecdsa.PrivateKey) (signature [64]byte, err error) {
 	long, err := crypto.Sign(digest[:], key)
 	if err != nil {

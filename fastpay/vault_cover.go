@@ -8,12 +8,13 @@ import (
 // MaxExecutedBelow bounds how many executed payments of a lane a payee searches for the credits that they cite.
 const MaxExecutedBelow = 256
 
-// CoveredClosure is [Board.PendingClosureWithin] for a payee who may have to settle alone. In a vault it is complete only if
-// the payers' balances and the credits in it pay for every part. Citations alone do not show that: a payment can count on a
-// credit that only an executed payment below it cites, of which its payee has never heard.
+// CoveredClosure is like [Board.PendingClosureWithin] for a payee that may have to settle alone. In a vault the closure
+// is complete only if the payers' balances and the credits in it cover every payment. Citations alone do not prove
+// that: a payment can rely on a credit that only an executed predecessor cites, and the payee may never have received
+// that predecessor.
 //
-// unread reports that the node has yet to tell a balance, which is among the Board's questions from then on. Until it has,
-// nobody may rely on the closure.
+// unread reports that a balance has yet to be read from the chain node. It is then among the [Board.Questions], and the
+// caller must not rely on the closure until it is answered.
 func (b *Board) CoveredClosure(id ID, max int) (order []*Tx, complete, unread bool) {
 	c := b.payeeClosure(id, max)
 	if c.cover == nil {
@@ -38,17 +39,17 @@ func (b *Board) payeeClosure(id ID, max int) closure {
 type cover struct {
 	flows   map[Lane]*flow
 	unread  bool
-	missing []ID // payments that may lead to money which is missing
+	missing []ID // payments that may account for missing money
 }
 
 func newCover() *cover { return &cover{flows: make(map[Lane]*flow)} }
 
-// flow is what the payments of a closure do to one account.
+// flow sums up the effect of a closure's payments on one account.
 type flow struct {
 	in, out  uint256.Int
 	arrived  uint256.Int // see countArrived
-	lowest   *record     // of the account's payments in the closure
-	executed ID          // the payment below that one whose credits are searched next
+	lowest   *record     // the account's lowest payment in the closure
+	executed ID          // the executed predecessor whose credits are searched next
 	searched int
 }
 
@@ -61,7 +62,7 @@ func (c *cover) flow(l Lane) *flow {
 	return p
 }
 
-// covered reports whether an account pays for its part. No sum overflows: amounts in a vault have 128 bits.
+// covered reports whether the account can pay its debits. No sum overflows, because amounts have at most 128 bits.
 func (p *flow) covered(h *holding) bool {
 	var has uint256.Int
 	if _, under := has.SubOverflow(has.Add(&h.Balance, &p.arrived), &h.spent); under {
@@ -85,7 +86,8 @@ func (c *closure) countArrived(p *flow, rec *record) {
 	}
 }
 
-// pays books a payment, and reports false if its payer lacks the money even with what executed payments below it cite.
+// debit applies a payment to the tracked balances. It reports false if the payer lacks the money, even with the credits
+// that executed predecessors cite.
 func (c *closure) debit(rec *record) bool {
 	b, env, lane := c.board, &rec.tx.env, rec.lane
 	payer := c.cover.flow(lane.lane)
@@ -117,8 +119,9 @@ func (c *closure) debit(rec *record) bool {
 	return true
 }
 
-// searchBelow adds the credits that one more executed payment of a lane cites, and reports false if there is no such payment.
-// It restores the debts that the Board dropped, or never recorded, because it did not hold the payments then.
+// searchBelow adds the credits that one more executed payment of a lane cites, and reports false if there is no such
+// payment. It restores the carried citations that the Board dropped, or never recorded because it lacked the payments
+// then.
 func (c *closure) searchBelow(p *flow) bool {
 	if uint64(p.searched) >= min(p.lowest.tx.env.Seq, MaxExecutedBelow) {
 		return false
@@ -135,16 +138,16 @@ func (c *closure) searchBelow(p *flow) bool {
 	return c.addCredits(p.lowest, below.tx.env.Parents)
 }
 
-// holding is an account as it was read at a final block, and what it has paid since. The node is asked again only
-// when the rest does not do.
+// holding is an account's state as read at a finalized block, with its debits since then. The node is queried again
+// only if the remainder is insufficient.
 type holding struct {
 	tx76.Holding
 	at     Block
-	spent  uint256.Int // since then, by the slots up to Nonce
+	spent  uint256.Int // since that block, by the slots up to Nonce
 	traits *traits
 }
 
-// outlasts reports whether no exit can have emptied the account since it was read.
+// stillValid reports whether no exit can have emptied the account since it was read.
 func (h *holding) stillValid(b *Board) bool {
 	return !h.Exiting && b.chain.latest.Time < h.at.Time+b.rules.MaxLife()
 }
@@ -158,21 +161,21 @@ func (b *Board) NoteHolding(l Lane, read tx76.Holding, at Block) {
 	b.chain.updates++
 	lane.holding = &holding{Holding: read, at: at, traits: b.rules.Committees()[0].traits}
 	lane.applyDebits()
-	// A lane that is not known up to its nonce would be asked about again at once, with the same answer.
+	// If the holding lags behind the lane's nonce, an immediate new query would return the same answer.
 	if lane.holdingWanted && lane.holding.Nonce >= lane.nonce {
 		lane.holdingWanted = false
 		b.markSlotChanged(lane, lane.holding.Nonce)
 	}
 }
 
-// spend takes what blocks have executed off the lane's holding.
+// applyDebits subtracts the lane's executed payments from its holding.
 func (l *laneRecords) applyDebits() {
 	for h := l.holding; h != nil; h.Nonce++ {
 		var amount *uint256.Int
 		switch u := l.use(h.Nonce); {
 		case u != nil && u.payment != nil:
 			amount = new(u.payment.Debit())
-		case u != nil && h.traits.balanceReliable && len(u.other.Transfers) == 1: // elsewhere an outcome does not show all debits
+		case u != nil && h.traits.balanceReliable && len(u.other.Transfers) == 1:
 			amount = new(uint256.Int).Add(&u.other.Transfers[0].Amount, &u.other.VaultFee)
 		default:
 			return

@@ -98,7 +98,7 @@ func (vaultScheme) verifyVote(c *Committee, signer int, digest common.Hash, sign
 	copy(long[:], signature[:])
 	long[64] = long[32] >> 7
 	long[32] &= 0x7f
-	// One signature to a vote, as for the payer's: the contract would take both.
+	// Require a low s, as for payers, so that a vote has only one signature. The contract would accept both.
 	if !crypto.ValidateSignatureValues(long[64], new(big.Int).SetBytes(long[:32]), new(big.Int).SetBytes(long[32:64]), true) {
 		return false
 	}

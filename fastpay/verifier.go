@@ -1,22 +1,20 @@
 package fastpay
 
-// Memory is what a peer holds, all of it verified.
+// Memory gives access to the verified payments that a peer has stored.
 type Memory interface {
-	// Tx returns a payment that is held.
+	// Tx returns a stored payment.
 	Tx(id ID) (*Tx, bool)
 }
 
-// Verifier verifies what comes off the wire, as [Rules] do, and each thing once: what its
-// peer holds already, or has verified a moment ago in another message, costs no signature
-// again. Safe for concurrent use.
+// Verifier verifies untrusted messages like [Rules], but checks each signature only once. It skips the signatures of
+// stored payments and of recently verified votes. Safe for concurrent use.
 type Verifier struct {
 	rules *Rules
 	held  Memory
 	sigs  *sigCache
 }
 
-// NewVerifier returns the verifier of one peer. held may be nil: then only the signatures
-// of votes are remembered.
+// NewVerifier returns a verifier for one peer. If held is nil, only the signatures of votes are cached.
 func NewVerifier(rules *Rules, held Memory) *Verifier {
 	if held == nil {
 		held = noMemory{}
@@ -24,21 +22,19 @@ func NewVerifier(rules *Rules, held Memory) *Verifier {
 	return &Verifier{rules, held, newSigCache()}
 }
 
-// nothing is the memory of a peer that has none.
 type noMemory struct{}
 
 func (noMemory) Tx(ID) (*Tx, bool) { return nil, false }
 
-// Rules are the rules of the peer's network.
+// Rules returns the rules of the peer's network.
 func (v *Verifier) Rules() *Rules { return v.rules }
 
-// ParseTx does what [Rules.ParseTx] does. A payment that is held comes back as the very
-// value that is.
+// ParseTx is like [Rules.ParseTx]. For a stored payment it returns the stored value.
 func (v *Verifier) ParseTx(raw []byte) (*Tx, error) {
 	return v.rules.parseTx(raw, v.rules.checkPolicy, v.held)
 }
 
-// ParsePayment does what [Rules.ParsePayment] does.
+// ParsePayment is like [Rules.ParsePayment].
 func (v *Verifier) ParsePayment(item []byte) (Payment, error) {
 	l := readList(item)
 	raw, list := l.raw(), l.list()
@@ -70,24 +66,23 @@ func (v *Verifier) ParsePayment(item []byte) (Payment, error) {
 	return p, nil
 }
 
-// ParseQC does what [Rules.ParseQC] does.
+// ParseQC is like [Rules.ParseQC], but does not check that the payment expires within its committee's epoch.
 func (v *Verifier) ParseQC(raw []byte) (*QC, error) { return v.rules.parseQC(raw, v.held, v.sigs) }
 
-// ParseBatch does what [Rules.ParseBatch] does.
+// ParseBatch is like [Rules.ParseBatch].
 func (v *Verifier) ParseBatch(raw []byte) (*Batch, error) { return v.rules.parseBatch(raw, v.sigs) }
 
-// ParseExcerpt does what [Rules.ParseExcerpt] does.
+// ParseExcerpt is like [Rules.ParseExcerpt].
 func (v *Verifier) ParseExcerpt(raw []byte) (*Excerpt, error) {
 	return v.rules.parseExcerpt(raw, v.sigs)
 }
 
-// ParseCertificate does what [Rules.ParseCertificate] does.
+// ParseCertificate is like [Rules.ParseCertificate].
 func (v *Verifier) ParseCertificate(committee, id ID, raw []byte) (*Certificate, error) {
 	return v.rules.parseCertificate(committee, id, raw, v.sigs)
 }
 
-// ParsePromise does what [Rules.ParsePromise] does, but leaves out the QCs of payments for
-// which proved is true.
+// ParsePromise is like [Rules.ParsePromise], but omits the QCs of payments for which proved returns true.
 func (v *Verifier) ParsePromise(data []byte, proved func(ID) bool) (*Promise, error) {
 	return v.rules.parsePromise(data, v.held, v.sigs, proved)
 }

@@ -5,8 +5,8 @@ import (
 	"weak"
 )
 
-// grown is what can be computed again, kept until memory is collected: for whoever asks for all
-// votes of a batch one after another. Safe for concurrent use.
+// weakCache keeps a recomputable value until the next garbage collection. It serves callers that ask for all
+// certificates of a batch in a row. Safe for concurrent use.
 type weakCache[T any] struct {
 	last atomic.Pointer[weak.Pointer[T]]
 }

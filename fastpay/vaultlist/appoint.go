@@ -9,16 +9,16 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// What appoint costs at most, in gas, with its input.
+// Upper bounds of the gas that appoint uses, including its calldata.
 const (
 	gasAppoint       = 900_000 // a new storage slot, and the sender's first transaction
-	gasAppointMember = 3_000   // of either committee
+	gasAppointMember = 3_000   // for each member of either committee
 	gasAppointVote   = 12_000
-	gasAppointPair   = 200 // of the successor's members, whose addresses the contract compares
+	gasAppointPair   = 200 // for each pair of the successor's members, whose addresses the contract compares
 )
 
-// Appointment returns the calldata and the gas limit of the call that tells a vault who has followed one of its
-// committees. Anybody can make that call.
+// Appointment returns the calldata and the gas limit of the call that registers a committee's successor with the vault.
+// Anybody can make that call.
 func Appointment(predecessor *fastpay.Committee, s *fastpay.Succession) (input []byte, gas uint64) {
 	var votes []vault.Vote
 	for _, w := range s.VaultWords() {

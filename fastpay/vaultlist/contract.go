@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
-// CommitteeOf returns a committee for the contract.
+// CommitteeOf converts a committee to the contract's type.
 func CommitteeOf(c *fastpay.Committee) vault.Committee {
 	out := vault.Committee{Body: c.VaultBody(), Start: c.Start(), End: c.End()}
 	for i := range c.Len() {
@@ -19,10 +19,10 @@ func CommitteeOf(c *fastpay.Committee) vault.Committee {
 	return out
 }
 
-// VersionOf returns the version of the contract of a vault's committee.
+// VersionOf returns the contract version of a committee's vault.
 func VersionOf(c *fastpay.Committee) vault.Version { return vault.Version(c.VaultVersion()) }
 
-// PaymentOf returns a payment for the contract.
+// PaymentOf converts a payment to the contract's type.
 func PaymentOf(tx *fastpay.Tx) vault.Payment {
 	e := tx.Envelope()
 	return vault.Payment{
@@ -31,7 +31,7 @@ func PaymentOf(tx *fastpay.Tx) vault.Payment {
 	}
 }
 
-// ProofOf returns a member's vote for the payment at a place of a list.
+// ProofOf converts a vote to the contract's type. payment is the index of its payment in the list.
 func ProofOf(payment int, c *fastpay.Certificate) vault.Proof {
 	index, count, path, signature := c.Proof()
 	return vault.Proof{

@@ -26,7 +26,7 @@ const (
 
 // Upper bounds of the gas that settle uses.
 const (
-	gasSettle  = 100_000 // the transaction and the committee's office
+	gasSettle  = 100_000 // the transaction, and reading the committee's epoch
 	gasMember  = 1_500
 	gasVote    = 7_000     // a member's signature of the list
 	gasPayment = 44_000    // with cold accounts, a passkey's signature and a token policy
@@ -69,8 +69,9 @@ func GasAlone(c *fastpay.Committee, e *fastpay.Envelope, signatureSize int) uint
 	return l.Gas()
 }
 
-// List is certified payments of one committee on their way to the contract. Either each brings the votes of its QC
-// ([List.Add]), or members sign the list as a whole ([List.AddPayment], [List.Cosign]), which costs a fraction.
+// List is a settlement batch: certified payments of one committee that one contract call settles. Either each payment
+// carries the votes of its QC ([List.Add]), or validators sign the whole list ([List.AddPayment], [List.Cosign]), which
+// costs far less gas.
 type List struct {
 	Committee *fastpay.Committee
 	Payments  []vault.Payment
@@ -86,11 +87,11 @@ type List struct {
 	gas, size, payout uint64
 }
 
-// Signatures are those of members under a list, by signer index; see [fastpay.Committee.SignList].
+// Signatures holds the validators' signatures of a list, by signer index. See [fastpay.Committee.SignList].
 type Signatures map[int][64]byte
 
-// Add puts a certified payment at the end. isNew says that its payee has no account inside yet. It reports false, and
-// changes nothing, if one transaction cannot take both that and what was there.
+// Add appends a certified payment. isNew says that its payee has no account in the vault yet. Add reports false, and
+// changes nothing, if the payment does not fit into the same transaction.
 func (l *List) Add(qc *fastpay.QC, isNew bool) bool {
 	if len(l.Payments) > 0 && l.Committee.ID() != qc.Committee().ID() {
 		return false
@@ -110,7 +111,7 @@ func (l *List) Add(qc *fastpay.QC, isNew bool) bool {
 	return true
 }
 
-// AddPayment is [List.Add] for a payment that comes without votes. The list's Committee must be set.
+// AddPayment is like [List.Add] for a payment without votes. The list's Committee must be set.
 func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
 	payment, next := PaymentOf(tx), *l
 	next.Payments, next.ids = append(l.Payments, payment), append(l.ids, tx.ID())
@@ -146,10 +147,10 @@ func (l *List) count(e *fastpay.Envelope, signatureSize int, isNew, firstFee boo
 	}
 }
 
-// IDs are those of the payments, in their order: what members sign. Do not modify.
+// IDs returns the ids of the payments in order, which is what validators sign. Do not modify.
 func (l *List) IDs() []fastpay.ID { return l.ids }
 
-// Cosign adds the members' signatures, once all payments are there.
+// Cosign adds the validators' signatures. Call it after all payments were added.
 func (l *List) Cosign(signatures Signatures) {
 	l.votes = nil
 	for _, signer := range slices.Sorted(maps.Keys(signatures)) {
@@ -158,10 +159,10 @@ func (l *List) Cosign(signatures Signatures) {
 	}
 }
 
-// bytes is the most that the call has.
+// bytes returns an upper bound of the calldata's size.
 func (l *List) bytes() uint64 { return sizeSettle + uint64(l.Committee.Len())*sizeMember + l.size }
 
-// Gas is the gas limit that the call needs.
+// Gas returns the gas limit that the call needs.
 func (l *List) Gas() uint64 {
 	return gasSettle + uint64(l.Committee.Len())*(gasMember+gasVote) + l.gas + l.payout + l.bytes()*gasByte
 }

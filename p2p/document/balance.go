@@ -8,7 +8,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// BalanceOf describes what an account holds in an asset at a height.
+// BalanceOf describes an account's funds in an asset at a height.
 func BalanceOf(owner common.Address, asset *netfile.Asset, f *fastpay.Funds, height uint64) Balance {
 	b := Balance{
 		Schema: BalanceSchema, Account: owner.Hex(), Asset: asset.Address.String(), Symbol: asset.Symbol, Decimals: asset.Decimals,

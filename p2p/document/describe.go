@@ -12,7 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// Payment describes a payment; ok is false if it is not known here.
+// Payment describes a payment. ok is false if it is unknown.
 func (d *Describer) Payment(id fastpay.ID) (doc Payment, ok bool) {
 	rec, ok := d.replica.Record(id)
 	if !ok {
@@ -21,8 +21,8 @@ func (d *Describer) Payment(id fastpay.ID) (doc Payment, ok bool) {
 	return d.PaymentOf(&rec)
 }
 
-// PaymentOf describes a payment by what is known of it, also one that has left the
-// memory; ok is false if its committee is not in the network file.
+// PaymentOf describes a payment from its record, which may have been loaded from disk. ok is false if its committee is
+// not in the network file.
 func (d *Describer) PaymentOf(rec *replica.Record) (doc Payment, ok bool) {
 	c, ok := d.rules.Committee(rec.Tx.CommitteeID())
 	if !ok {
@@ -36,7 +36,7 @@ func (d *Describer) PaymentOf(rec *replica.Record) (doc Payment, ok bool) {
 	return doc, true
 }
 
-// payment describes a payment without what only the rest of the network tells.
+// payment fills in the fields that come from the record itself.
 func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 	tx, t := rec.Tx, &rec.Timeline
 	env, id := tx.Envelope(), tx.ID()
@@ -106,7 +106,6 @@ func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 	return doc
 }
 
-// timeline describes what happened to a payment.
 func (d *Describer) timeline(events []replica.Event, c *fastpay.Committee) []Event {
 	out := []Event{}
 	for _, e := range events {
@@ -122,8 +121,7 @@ func (d *Describer) timeline(events []replica.Event, c *fastpay.Committee) []Eve
 	return out
 }
 
-// explainWaiting adds the members that have neither voted nor refused, with what
-// keeps them from it as far as it is known here.
+// explainWaiting adds the validators that have neither voted nor refused, with the reason if it is known.
 func (d *Describer) explainWaiting(doc *Payment, c *fastpay.Committee) {
 	for _, m := range d.node.Members(c.ID()) {
 		name := d.name(c, m.Index)
@@ -140,7 +138,6 @@ func (d *Describer) explainWaiting(doc *Payment, c *fastpay.Committee) {
 	slices.SortFunc(doc.Waiting, func(a, b WaitingFor) int { return strings.Compare(a.Validator, b.Validator) })
 }
 
-// stageEvidence is what of the chain a stage rests on, as a document.
 func stageEvidence(e *fastpay.StageEvidence) *StageEvidence {
 	var claimant, receipt *string
 	if e.Cause == fastpay.CauseReceivePolicy {
@@ -153,8 +150,7 @@ func stageEvidence(e *fastpay.StageEvidence) *StageEvidence {
 	}
 }
 
-// guarantee is what a stage is worth, and why. The evidence is nil if the chain has
-// said nothing.
+// guarantee returns a stage's guarantee and its explanation. e is nil if the chain has no outcome yet.
 func guarantee(c *fastpay.Committee, stage fastpay.Stage, e *fastpay.StageEvidence) (word, why string) {
 	word, why = c.GuaranteeOf(stage)
 	if !stage.BadEnd() || e == nil {

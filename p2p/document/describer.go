@@ -11,7 +11,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Node is a peer in its network. [p2p.Node] is one.
+// Node provides a peer's view of the network. [p2p.Node] implements it.
 type Node interface {
 	Peers() []p2p.PeerInfo
 	Topics() []p2p.TopicInfo
@@ -20,30 +20,28 @@ type Node interface {
 	Readiness(committeeID common.Hash) p2p.Readiness
 }
 
-// Replica is what a peer knows. [replica.Replica] is one.
+// Replica provides a peer's stored evidence. [replica.Replica] implements it.
 type Replica interface {
 	Read(f func(*fastpay.Board))
 	Record(id fastpay.ID) (replica.Record, bool)
 	BlocksSeen() []replica.BlockSeen
 }
 
-// Describer describes what one peer knows and is connected to. Safe for concurrent
-// use.
+// Describer describes one peer's evidence and connections. Safe for concurrent use.
 type Describer struct {
 	file    *netfile.File
 	rules   *fastpay.Rules
 	node    Node
 	replica Replica
-	names   sync.Map // []string, of the members, by committee
+	names   sync.Map // committee id → []string of validator names
 }
 
-// NewDescriber returns a Describer of a peer. file is not kept from changing its
-// members' addresses, and nothing else of it changes.
+// NewDescriber returns a Describer for a peer. Afterwards, only the members' addresses may change in file.
 func NewDescriber(file *netfile.File, rules *fastpay.Rules, node Node, r Replica) *Describer {
 	return &Describer{file: file, rules: rules, node: node, replica: r}
 }
 
-// name names a member for people.
+// name returns a validator's display name.
 func (d *Describer) name(c *fastpay.Committee, index int) string {
 	names, known := d.names.Load(c.ID())
 	if !known {

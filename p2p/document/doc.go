@@ -1,8 +1,7 @@
-// Package document has what peers tell of themselves as JSON documents: a payment, a
-// balance, a committee, the peers. The local API of every peer, the commands and the
-// aggregator's HTTP API all show these, so that a thing has one form and one name.
+// Package document defines the JSON responses that describe a peer's state, such as a payment, a balance, a committee
+// or the list of peers. The local API, the commands and the aggregator's HTTP API all use them, so each object has one
+// format.
 //
-// In every document amounts, heights, sequence numbers and *_unix_micros are decimal
-// strings, hashes and keys 0x-hex, and what is not known is null. Package netfile has
-// the text forms of addresses and keys.
+// Amounts, heights, sequence numbers and *_unix_micros fields are decimal strings, hashes and keys are 0x-hex, and
+// unknown values are null. Package netfile defines the text forms of addresses and keys.
 package document

@@ -2,27 +2,27 @@ package document
 
 import "github.com/allegro-p2p/allegro/p2p/replica"
 
-// Readiness says whether the peer can take part in its committee's work.
+// Readiness reports whether the peer is connected to enough of its committee.
 type Readiness struct {
-	Mesh      bool     `json:"mesh"`   // every member that can be reached is connected and meshed
-	Quorum    bool     `json:"quorum"` // the reached members can certify a payment
-	Weight    uint64   `json:"weight"` // of the reached members
+	Mesh      bool     `json:"mesh"`   // every reachable validator is connected and in the gossip mesh
+	Quorum    bool     `json:"quorum"` // the reachable validators can certify a payment
+	Weight    uint64   `json:"weight"` // of the reachable validators
 	Threshold uint64   `json:"threshold"`
 	Total     uint64   `json:"total"`
-	Waiting   []string `json:"waiting"` // what still goes on
-	Missing   []string `json:"missing"` // who cannot be reached, and why
+	Waiting   []string `json:"waiting"` // connection steps that are still in progress
+	Missing   []string `json:"missing"` // the unreachable validators, with reasons
 }
 
-// Chain is what the peer's node has shown.
+// Chain is the state that the peer's chain node has reported.
 type Chain struct {
 	ID              string  `json:"id"`
-	Height          *string `json:"height"` // null before a block was seen
+	Height          *string `json:"height"` // null before the first block
 	FinalizedHeight *string `json:"finalized_height"`
 	FinalizedTime   *string `json:"finalized_time"`        // chain seconds
-	HeadSeen        *string `json:"head_seen_unix_micros"` // when the height last moved here
+	HeadSeen        *string `json:"head_seen_unix_micros"` // when this peer saw the height last change
 }
 
-// Peers are the peers that a peer knows.
+// Peers lists the peers that a peer knows.
 type Peers struct {
 	Schema string `json:"schema"`
 	Peers  []Peer `json:"peers"`
@@ -31,12 +31,12 @@ type Peers struct {
 // PeersSchema names the format of Peers.
 const PeersSchema = "allegro.peers/v1"
 
-// Peer is one of them.
+// Peer describes a known peer and the connection to it.
 type Peer struct {
 	PeerID        string   `json:"peer_id"`
 	Name          *string  `json:"name"` // from the network file
 	State         string   `json:"state"`
-	Role          *string  `json:"role"` // as its hello said
+	Role          *string  `json:"role"` // as reported in its hello
 	Version       *string  `json:"version"`
 	Direction     *string  `json:"direction"` // "outbound" or "inbound"
 	Transport     *string  `json:"transport"`
@@ -48,7 +48,7 @@ type Peer struct {
 	Problem       *string  `json:"problem"`
 }
 
-// Topics are the gossip topics that a peer has joined.
+// Topics lists the gossip topics that a peer has joined.
 type Topics struct {
 	Schema string  `json:"schema"`
 	Topics []Topic `json:"topics"`
@@ -57,16 +57,16 @@ type Topics struct {
 // TopicsSchema names the format of Topics.
 const TopicsSchema = "allegro.topics/v1"
 
-// Topic is one of them.
+// Topic describes a joined gossip topic.
 type Topic struct {
 	Name      string     `json:"name"`
 	Kind      string     `json:"kind"`
 	Committee string     `json:"committee"`
 	Peers     []PeerName `json:"peers"` // connected subscribers
-	Mesh      []PeerName `json:"mesh"`  // those that get each message at once
+	Mesh      []PeerName `json:"mesh"`  // the peers to which each message is forwarded immediately
 }
 
-// Scores are what gossip thinks of a peer's neighbours.
+// Scores lists the gossipsub scores of a peer's neighbours.
 type Scores struct {
 	Schema string  `json:"schema"`
 	Scores []Score `json:"scores"`
@@ -75,13 +75,13 @@ type Scores struct {
 // ScoresSchema names the format of Scores.
 const ScoresSchema = "allegro.scores/v1"
 
-// Score is what gossip thinks of one neighbour, and why.
+// Score is one neighbour's gossipsub score, with its components.
 type Score struct {
 	PeerName
 	Score      float64            `json:"score"`      // the sum
-	Standing   float64            `json:"standing"`   // what is known of it beside its messages
-	Colocation float64            `json:"colocation"` // 0: who shares an address with others is not scored
-	Behaviour  float64            `json:"behaviour"`  // broken promises, and grafts in spite of a prune
+	Standing   float64            `json:"standing"`   // the application-specific score, which does not depend on its gossip messages
+	Colocation float64            `json:"colocation"` // always 0: sharing an IP address is not penalized
+	Behaviour  float64            `json:"behaviour"`  // penalty for broken IWANT promises and for grafts during a backoff
 	Invalid    map[string]float64 `json:"invalid"`    // rejected messages by kind of topic, decaying
 }
 
@@ -91,7 +91,7 @@ type PeerName struct {
 	Name   *string `json:"name"`
 }
 
-// Committee is the committee in office, as the network file has it.
+// Committee describes the active committee.
 type Committee struct {
 	Schema    string   `json:"schema"`
 	ID        string   `json:"id"`
@@ -114,45 +114,45 @@ type Member struct {
 	Weight    uint64   `json:"weight"`
 	Sponsor   string   `json:"sponsor"`
 	Addresses []string `json:"addresses"`
-	// Reached says whether the running peer reaches it, and Problem why not; null
-	// where no peer runs.
+	// Reached reports whether the running peer can reach the validator, and Problem why it cannot. Both are null if no
+	// peer is running.
 	Reached *bool   `json:"reached"`
 	PeerID  *string `json:"peer_id"`
 	Problem *string `json:"problem"`
 	Head    *Head   `json:"head"`
 }
 
-// Head is a validator's view of its own node, as it last said.
+// Head is the last state that a validator reported for its chain node.
 type Head struct {
 	Validator       string `json:"validator"`
 	Height          string `json:"height"`
 	FinalizedHeight string `json:"finalized_height"`
-	Time            string `json:"time"` // its now, in chain seconds
+	Time            string `json:"time"` // its current chain time, in seconds
 }
 
-// Balance is what an account holds and may spend. No single number is true: what is
-// certified is conditional until the chain has it.
+// Balance describes an account's funds. Certified payments are conditional until the chain executes them, so no single
+// number describes the funds.
 type Balance struct {
 	Schema       string `json:"schema"`
 	Account      string `json:"account"`
 	Asset        string `json:"asset"`
 	Symbol       string `json:"symbol"`
 	Decimals     uint8  `json:"decimals"`
-	Confirmed    string `json:"confirmed"`     // at the block, token units
+	Confirmed    string `json:"confirmed"`     // the balance at Height, in token units
 	CertifiedIn  string `json:"certified_in"`  // pending credits with a QC
 	CertifiedOut string `json:"certified_out"` // pending payments of the account
 	Spendable    string `json:"spendable"`     // by the next payment
-	// SpendableInAll is what several payments can move, one after the other: it is more than
-	// Spendable if the account has more incoming payments than one payment can cite.
+	// SpendableInAll is the most that several consecutive payments can debit. It exceeds Spendable if the account has
+	// more incoming payments than one payment can cite.
 	SpendableInAll string `json:"spendable_in_all"`
-	// Fee and Surcharge are the network's, in token units. They come out of Spendable. Both are left out if payments
-	// are free.
+	// Fee and Surcharge are the network's fees in token units, and are paid from Spendable. Both are omitted if
+	// payments are free.
 	Fee       string `json:"fee,omitempty"`
 	Surcharge string `json:"surcharge,omitempty"`
-	Height    string `json:"height"` // of the finalized block that it is read at
-	// Outside is what the account has outside the vault that the network's money is in; left out where there is none.
+	Height    string `json:"height"` // of the finalized block at which it was read
+	// Outside is the account's balance outside the network's vault. It is omitted if there is no vault.
 	Outside string `json:"outside,omitempty"`
-	// Exiting says that the owner has asked to leave the vault, so that nothing is spendable; left out otherwise.
+	// Exiting is set if the owner has asked to exit the vault, so that nothing is spendable.
 	Exiting bool `json:"exiting,omitempty"`
 }
 
@@ -163,14 +163,14 @@ const BalanceSchema = "allegro.balance/v1"
 type Payments struct {
 	Schema     string    `json:"schema"`
 	Payments   []Payment `json:"payments"`
-	NextCursor *string   `json:"next_cursor"` // of the next page; null: the list ends
+	NextCursor *string   `json:"next_cursor"` // for the next page; null on the last page
 }
 
 // PaymentsSchema names the format of Payments.
 const PaymentsSchema = "allegro.txs/v1"
 
-// Payment is all that a peer knows of a payment, on its own clock. Times that it does not know are
-// null: a validator forgets those of an earlier run.
+// Payment holds everything that a peer knows about a payment. Times are on the peer's own clock, and null if unknown: a
+// validator does not keep the times of an earlier run.
 type Payment struct {
 	Schema      string   `json:"schema"`
 	TxID        string   `json:"tx_id"`
@@ -190,72 +190,71 @@ type Payment struct {
 	Deadline         string  `json:"deadline"`
 	DeadlineComplete bool    `json:"deadline_complete"`
 	Restart          string  `json:"restart"`
-	Note             *string `json:"note"` // SHA-256 of the payer's text
+	Note             *string `json:"note"` // SHA-256 of the payer's note
 	CommitteeID      string  `json:"committee_id"`
-	Raw              string  `json:"raw"` // FastPayTx: what the payer signed, with the signature
-	// Home is the validator through whose node alone the payment settles, with lane
-	// "subblock"; null with lane "payment", where the validators take turns.
+	Raw              string  `json:"raw"` // the encoded FastPayTx: the envelope and the payer's signature
+	// Home is the only validator that can settle the payment, with lane "subblock". It is null with other lanes.
 	Home *string `json:"home"`
 
-	Stage *string `json:"stage"` // null before a vote was seen
-	// Guarantee is "none", "conditional" from CERTIFIED on, or "secured" if its money is in a vault, "final" once FINALIZED;
-	// Why says what can still go wrong, or what has.
+	Stage *string `json:"stage"` // null before the first vote
+	// Guarantee is "none" at first, "conditional" (in a vault, "secured") from CERTIFIED on, and "final" once
+	// FINALIZED. Why explains the remaining risk or the failure.
 	Guarantee string `json:"guarantee"`
 	Why       string `json:"why"`
 
 	FirstSeenMicros *string `json:"first_seen_unix_micros"`
 	CertifiedMicros *string `json:"certified_unix_micros"`
-	LatencyMicros   *string `json:"latency_micros"` // first seen to QC
+	LatencyMicros   *string `json:"latency_micros"` // from first seen to the QC
 	HeightAtQC      *string `json:"height_at_qc"`
-	LeadMicros      *string `json:"lead_micros"` // QC to the next height; null before that was seen
+	LeadMicros      *string `json:"lead_micros"` // from the QC to the next block; null until that block
 	QueuedMicros    *string `json:"queued_unix_micros"`
 	IncludedMicros  *string `json:"included_unix_micros"`
 	IncludedHeight  *string `json:"included_height"`
 	FinalizedMicros *string `json:"finalized_unix_micros"`
 	ChainTxHash     *string `json:"chain_tx_hash"`
-	// StageEvidence is null until the chain has said something about the payment.
+	// StageEvidence is null until the chain has an outcome for the payment.
 	StageEvidence *StageEvidence `json:"stage_evidence"`
 
-	Timeline []Event `json:"timeline"` // what happened, in the order in which this peer learned of it
+	Timeline []Event `json:"timeline"` // in the order in which this peer observed the events
 
 	Votes     []Vote       `json:"votes"`
 	Weight    uint64       `json:"weight"` // of the votes
 	Threshold uint64       `json:"threshold"`
 	Total     uint64       `json:"total"`
 	Signers   []string     `json:"signers"` // of the QC
-	Waiting   []WaitingFor `json:"waiting"` // members without a vote; empty once certified
+	Waiting   []WaitingFor `json:"waiting"` // validators without a vote; empty once certified
 	Heads     []Head       `json:"heads"`   // each validator's view of the chain
 }
 
 // PaymentSchema names the format of Payment.
 const PaymentSchema = "allegro.tx/v1"
 
-// StageEvidence is what of the chain a payment's stage rests on.
+// StageEvidence holds the chain facts behind a payment's stage.
 type StageEvidence struct {
 	// Cause is one of settled, before_parent, reverted, out_of_gas, outflow, slot_taken,
 	// receive_policy, redirected and unused.
 	Cause string `json:"cause"`
-	// The block that used the payment's slot or, if none has, the finalized one at
-	// which that was read.
+	// Block is the block that used the payment's slot or, if the slot is unused, the finalized block at which that was
+	// read.
 	Block         string  `json:"block"`
 	BlockHash     string  `json:"block_hash"`
 	BlockTime     string  `json:"block_time"`
-	ChainTxHash   *string `json:"chain_tx_hash"`   // what used the slot; null if nothing has
-	OutflowTxHash *string `json:"outflow_tx_hash"` // what moved the money away, of outflow
-	Parent        *string `json:"parent"`          // tx id of what was not executed before, of before_parent
-	Claimant      *string `json:"claimant"`        // who alone can claim the money, of receive_policy
-	Receipt       *string `json:"receipt"`         // what the claim has to show, of receive_policy
+	ChainTxHash   *string `json:"chain_tx_hash"`   // the transaction that used the slot, or null
+	OutflowTxHash *string `json:"outflow_tx_hash"` // for outflow: the transaction that moved the money
+	Parent        *string `json:"parent"`          // for before_parent: the cited payment that had not executed
+	Claimant      *string `json:"claimant"`        // for receive_policy: the only account that can claim the money
+	Receipt       *string `json:"receipt"`         // for receive_policy: the bytes that the claim must present
 }
 
-// Event is something that happened to a payment.
+// Event is one entry in a payment's timeline.
 type Event struct {
 	Event     replica.EventKind `json:"event"`
-	Micros    *string           `json:"unix_micros"` // null if this peer did not see it happen
-	Height    *string           `json:"height"`      // that the peer's node had shown by then; null if not known
-	Validator *string           `json:"validator"`   // of a vote
+	Micros    *string           `json:"unix_micros"` // null if this peer did not observe it
+	Height    *string           `json:"height"`      // the chain's height at that time; null if unknown
+	Validator *string           `json:"validator"`   // set for a vote
 }
 
-// Vote is one validator's.
+// Vote is one validator's vote for a payment.
 type Vote struct {
 	Validator  string  `json:"validator"`
 	Index      int     `json:"index"`
@@ -263,9 +262,9 @@ type Vote struct {
 	SeenMicros *string `json:"seen_unix_micros"`
 }
 
-// WaitingFor is a member that has not voted, and what is known of why.
+// WaitingFor is a validator that has not voted, with the reason if it is known.
 type WaitingFor struct {
 	Validator string  `json:"validator"`
-	Code      *string `json:"code"` // its last refusal
+	Code      *string `json:"code"` // of its last refusal
 	Problem   *string `json:"problem"`
 }

@@ -8,14 +8,12 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Decimal writes a number as documents have it.
+// Decimal formats a number as a decimal string.
 func Decimal(n uint64) *string { return new(strconv.FormatUint(n, 10)) }
 
-// Micros writes a moment as documents have it: microseconds of the Unix epoch, on the
-// peer's own clock.
+// Micros formats a time as Unix microseconds in decimal.
 func Micros(t time.Time) string { return strconv.FormatInt(t.UnixMicro(), 10) }
 
-// microsOrNull writes a moment that may not have come.
 func microsOrNull(t time.Time) *string {
 	if t.IsZero() {
 		return nil
@@ -23,8 +21,7 @@ func microsOrNull(t time.Time) *string {
 	return new(Micros(t))
 }
 
-// ParseMoment reads a moment that a person wrote: a date, which begins at midnight UTC, or a date and
-// time with its zone.
+// ParseMoment parses a date, which means midnight UTC, or an RFC 3339 time with its zone.
 func ParseMoment(text string) (time.Time, error) {
 	for _, layout := range []string{time.DateOnly, time.RFC3339} {
 		if t, err := time.Parse(layout, text); err == nil {
@@ -34,7 +31,7 @@ func ParseMoment(text string) (time.Time, error) {
 	return time.Time{}, fmt.Errorf("%q is not a date: write it like 2026-12-24 (UTC) or 2026-12-24T18:30:00+01:00", text)
 }
 
-// OrNull is a text, or null if it is empty.
+// OrNull returns a pointer to s, or nil if s is empty.
 func OrNull(s string) *string {
 	if s == "" {
 		return nil
@@ -60,7 +57,7 @@ func hexList(hashes []common.Hash) []string {
 	return out
 }
 
-// List is a list that is never null.
+// List returns list, or an empty list if it is nil, so that it never encodes as null.
 func List(list []string) []string {
 	if list == nil {
 		return []string{}
@@ -68,5 +65,4 @@ func List(list []string) []string {
 	return list
 }
 
-// hexOf writes bytes as lower-case 0x-hex.
 func hexOf(b []byte) string { return fmt.Sprintf("0x%x", b) }

@@ -2,7 +2,7 @@ package document
 
 import "github.com/allegro-p2p/allegro/p2p/health"
 
-// Health is how a peer is.
+// Health reports the results of a peer's health checks.
 type Health struct {
 	Schema     string      `json:"schema"`
 	Severity   string      `json:"severity"` // the worst of the conditions
@@ -12,7 +12,7 @@ type Health struct {
 // HealthSchema names the format of Health.
 const HealthSchema = "allegro.health/v1"
 
-// Condition is how a part of a peer is.
+// Condition is the result of one health check.
 type Condition struct {
 	Name        string  `json:"name"`
 	Severity    string  `json:"severity"` // "ok", "degraded" or "down"
@@ -21,7 +21,7 @@ type Condition struct {
 	Remedy      *string `json:"remedy"` // null if the severity is "ok"
 }
 
-// HealthOf describes conditions.
+// HealthOf describes the results of health checks.
 func HealthOf(all []health.Condition) Health {
 	doc := Health{Schema: HealthSchema, Severity: string(health.Worst(all)), Conditions: []Condition{}}
 	for _, c := range all {

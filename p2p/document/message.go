@@ -10,7 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Message is a gossip message as a peer met it.
+// Message describes a gossip message that a peer received or published.
 type Message struct {
 	Schema    string   `json:"schema"`
 	Micros    string   `json:"unix_micros"`
@@ -21,16 +21,16 @@ type Message struct {
 	Own       bool     `json:"own"`  // published by this peer
 	Bytes     int      `json:"bytes"`
 	Verdict   string   `json:"verdict"` // "accept", "ignore" or "reject"
-	Code      *string  `json:"code"`    // why it was not forwarded, if it was not just known
+	Code      *string  `json:"code"`    // why it was not forwarded; null for a duplicate
 	Problem   *string  `json:"problem"`
-	Dropped   string   `json:"dropped"` // messages before this one that this stream had no room for
-	Content   *Content `json:"content"` // null unless it was asked for and verifies
+	Dropped   string   `json:"dropped"` // the number of earlier messages that this stream dropped because it was full
+	Content   *Content `json:"content"` // null unless decoding was requested and the message is valid
 }
 
 // MessageSchema names the format of Message.
 const MessageSchema = "allegro.message/v1"
 
-// Content is what is in a message. All of it verifies. One of its fields is set.
+// Content is the verified content of a message. Exactly one field is set.
 type Content struct {
 	Payments []GossipedPayment `json:"payments,omitempty"`
 	Votes    *GossipedVotes    `json:"votes,omitempty"`
@@ -50,7 +50,7 @@ type GossipedPayment struct {
 	Fee      string   `json:"fee"`    // token units
 	Seq      string   `json:"seq"`
 	Parents  []string `json:"parents"`
-	QCs      int      `json:"qcs"` // of its parents that came along
+	QCs      int      `json:"qcs"` // the number of parent QCs that were sent with it
 }
 
 // GossipedVotes are one validator's votes under one signature.
@@ -61,20 +61,20 @@ type GossipedVotes struct {
 
 // GossipedEvidence is proof of an equivocation.
 type GossipedEvidence struct {
-	Kind      string   `json:"kind"` // "payer" or "validator": who is convicted
+	Kind      string   `json:"kind"` // the party that equivocated: "payer" or "validator"
 	Validator *string  `json:"validator"`
 	Payer     *string  `json:"payer"`
 	TxIDs     []string `json:"tx_ids"` // the two payments
 }
 
-// Messages describes gossip messages one after the other. Not safe for concurrent use.
+// Messages describes a stream of gossip messages. Not safe for concurrent use.
 type Messages struct {
 	d      *Describer
 	decode bool
 	names  map[p2p.PeerID]string
 }
 
-// Messages returns a describer of messages; decode asks for what is in them.
+// Messages returns a describer for gossip messages. If decode is set, it includes their content.
 func (d *Describer) Messages(decode bool) *Messages {
 	return &Messages{d: d, decode: decode, names: make(map[p2p.PeerID]string)}
 }
@@ -94,8 +94,7 @@ func (m *Messages) Of(h *p2p.Heard) Message {
 	return doc
 }
 
-// named is a peer with its name. Names do not change while a peer runs, and who has
-// none is looked up again.
+// named returns a peer with its name. Names do not change while a peer runs, so only missing ones are looked up again.
 func (m *Messages) named(id p2p.PeerID) PeerName {
 	if m.names[id] == "" {
 		maps.Copy(m.names, m.d.peerNames())
@@ -103,8 +102,8 @@ func (m *Messages) named(id p2p.PeerID) PeerName {
 	return PeerName{PeerID: id.String(), Name: OrNull(m.names[id])}
 }
 
-// content decodes and verifies a message once more; nil if it does not verify. That
-// costs the reader alone, not the way of the message.
+// content decodes and verifies a message again, and returns nil if it is invalid. This runs in the reader's goroutine,
+// so it does not delay gossip.
 func (d *Describer) content(h *p2p.Heard) *Content {
 	switch h.Kind {
 	case "tx":
@@ -165,7 +164,7 @@ func (d *Describer) gossipedEvidence(e *fastpay.Evidence) *GossipedEvidence {
 	return doc
 }
 
-// memberName names a member of a committee that a verified value is of.
+// memberName is like name for a committee that is given by its id.
 func (d *Describer) memberName(committeeID common.Hash, index int) string {
 	if c, ok := d.rules.Committee(committeeID); ok {
 		return d.name(c, index)

@@ -7,7 +7,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Network is a network file. Its members are the keys of network.toml.
+// Network is a network file as JSON. Its fields are the keys of network.toml.
 type Network struct {
 	Schema     string             `json:"schema"`
 	Version    string             `json:"version"` // of the file's format
@@ -19,7 +19,7 @@ type Network struct {
 	Committees []NetworkCommittee `json:"committee"`
 	// Successions lead from the last of Committees to the newest one: see [fastpay.Succession].
 	Successions []string `json:"successions"`
-	Digest      string   `json:"digest"` // what peers must agree on
+	Digest      string   `json:"digest"` // see [netfile.File.Digest]
 }
 
 // NetworkSchema names the format of Network.
@@ -36,7 +36,7 @@ type NetworkChain struct {
 	FIFO             bool   `json:"fifo"`
 }
 
-// NetworkAsset is a token that can be paid with.
+// NetworkAsset is a token that payments can use.
 type NetworkAsset struct {
 	Symbol    string `json:"symbol"`
 	Address   string `json:"address"`
@@ -44,13 +44,13 @@ type NetworkAsset struct {
 	MinAmount string `json:"min_amount"` // token units
 }
 
-// NetworkFees says what a payment and its sponsor may spend.
+// NetworkFees holds the allowed gas prices and the token in which gas is paid.
 type NetworkFees struct {
-	MaxFeePerGas []string `json:"max_fee_per_gas"` // attodollars; a wallet names the first
+	MaxFeePerGas []string `json:"max_fee_per_gas"` // attodollars; a wallet uses the first
 	FeeToken     string   `json:"fee_token"`
 }
 
-// NetworkLimits are times in seconds, and the limit on sponsoring.
+// NetworkLimits holds the payment lifetimes in seconds, and the limit on sponsored payments.
 type NetworkLimits struct {
 	MinSettleSeconds         string `json:"min_settle_seconds"`
 	MaxLifeSeconds           string `json:"max_life_seconds"`
@@ -63,16 +63,16 @@ type NetworkCommittee struct {
 	Epoch string `json:"epoch"`
 	Start string `json:"start"` // chain seconds
 	End   string `json:"end"`   // chain seconds
-	// GasLimit and TipPerGas are what the committee names for its payments; left out if it names nothing.
+	// GasLimit and TipPerGas are the gas settings of the committee's payments. They are omitted if the file omits them.
 	GasLimit  string `json:"gas_limit,omitempty"`
 	TipPerGas string `json:"tip_per_gas,omitempty"` // attodollars
-	// Fee and Surcharge are what validators require of a payment, in token units; left out if zero.
+	// Fee and Surcharge are the fees that validators require, in token units. They are omitted if zero.
 	Fee       string          `json:"fee,omitempty"`
 	Surcharge string          `json:"surcharge,omitempty"`
 	Members   []NetworkMember `json:"member"`
 }
 
-// NetworkMember is a validator, in the order of the file.
+// NetworkMember is a validator. Members keep the order of the file.
 type NetworkMember struct {
 	Name      string   `json:"name"`
 	Key       string   `json:"key"`

@@ -67,8 +67,8 @@ func (d *Describer) Topics() Topics {
 	return doc
 }
 
-// Named returns the topics with a name or of a kind, of which each committee has one. The error says which kinds
-// there are.
+// Named returns the topics with the given name or kind. Each committee has one topic of each kind. If none matches, the
+// error lists the kinds.
 func (t *Topics) Named(name string) (found []Topic, err error) {
 	var kinds []string
 	for _, topic := range t.Topics {
@@ -98,7 +98,7 @@ func (d *Describer) Scores() Scores {
 	return doc
 }
 
-// Heads are the members' newest views of the chain.
+// Heads returns the validators' newest views of the chain.
 func (d *Describer) Heads(c *fastpay.Committee) []Head {
 	out := []Head{}
 	d.replica.Read(func(b *fastpay.Board) {
@@ -117,7 +117,7 @@ func (d *Describer) head(h *fastpay.Head) Head {
 	}
 }
 
-// Committee describes a committee with what this peer knows of its members.
+// Committee describes a committee, including this peer's connections to its validators.
 func (d *Describer) Committee(c *fastpay.Committee) Committee {
 	doc := CommitteeOf(d.file, c)
 	heads := d.Heads(c)
@@ -135,8 +135,7 @@ func (d *Describer) Committee(c *fastpay.Committee) Committee {
 	return doc
 }
 
-// CommitteeOf describes a committee of a network file, as somebody sees it who is
-// connected to nobody.
+// CommitteeOf describes a committee of a network file, without connection details.
 func CommitteeOf(f *netfile.File, c *fastpay.Committee) Committee {
 	doc := Committee{
 		Schema: CommitteeSchema, ID: c.ID().Hex(), Epoch: strconv.FormatUint(c.Epoch(), 10),
@@ -152,7 +151,7 @@ func CommitteeOf(f *netfile.File, c *fastpay.Committee) Committee {
 	return doc
 }
 
-// Readiness says whether the peer can take part in a committee's work.
+// Readiness reports whether the peer is connected to enough of a committee.
 func (d *Describer) Readiness(c *fastpay.Committee) Readiness {
 	r := d.node.Readiness(c.ID())
 	return Readiness{
@@ -161,7 +160,7 @@ func (d *Describer) Readiness(c *fastpay.Committee) Readiness {
 	}
 }
 
-// Chain describes what the peer's own node has shown.
+// Chain describes the state that the peer's chain node has reported.
 func (d *Describer) Chain() Chain {
 	doc := Chain{ID: strconv.FormatUint(d.rules.ChainID(), 10)}
 	d.replica.Read(func(b *fastpay.Board) {
@@ -177,7 +176,7 @@ func (d *Describer) Chain() Chain {
 	return doc
 }
 
-// notReached says why a member's votes cannot be had; empty if they can.
+// unreachedReason returns why a validator's votes are unavailable, or "" if they are available.
 func unreachedReason(m *p2p.MemberInfo) string {
 	if m.Reached() && !m.Votes() {
 		return "it is connected but reports that it is not voting"

@@ -9,26 +9,24 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Why says why a payment is where it is, by all that one peer knows.
+// Why explains a payment's stage from one peer's point of view.
 type Why struct {
 	Schema string `json:"schema"`
 	TxID   string `json:"tx_id"`
-	// Steps are the payment, what it waits for, what that waits for, and so on: the
-	// last one is the root of the trouble. There is always one.
+	// Steps lists the payment, the payment that it is waiting for, and so on. The last step is the root cause, and
+	// there is always at least one.
 	Steps []WhyStep `json:"steps"`
-	// Asked are the peers that were asked for the payment of the last step; empty if
-	// it is known here.
+	// Asked lists the peers that were asked for the last step's payment. It is empty if this peer has the payment.
 	Asked []AskedPeer `json:"asked"`
-	// Funds are those of the payer of the last step, as this peer's own node shows
-	// them; null if they do not matter, or could not be read.
+	// Funds are the funds of the last step's payer, according to this peer's chain node. It is null if they are
+	// irrelevant or could not be read.
 	Funds *Balance `json:"funds"`
-	// Settlement is how the payment of the last step gets to the chain; null unless
-	// it is on its way there, or was certified and is EXPIRED or CONFLICTED.
+	// Settlement describes the submission of the last step's payment to the chain. It is null unless the payment is
+	// being settled, or was certified and is now EXPIRED or CONFLICTED.
 	Settlement  *Settlement  `json:"settlement"`
 	Convictions []Conviction `json:"convictions"` // proofs of equivocation in the lanes of the steps
-	// FinalizedHeight and FinalizedTime are those of the newest finalized block, which
-	// valid_before is compared with; null before one was seen. Stale says that this
-	// peer's node has shown no block for too long.
+	// FinalizedHeight and FinalizedTime describe the newest finalized block, against which valid_before is compared.
+	// They are null before the first block. Stale is set if this peer's chain node has reported no block for too long.
 	FinalizedHeight *string `json:"finalized_height"`
 	FinalizedTime   *string `json:"finalized_time"` // chain seconds
 	Stale           bool    `json:"stale"`
@@ -37,43 +35,41 @@ type Why struct {
 // WhySchema names the format of Why.
 const WhySchema = "allegro.why/v1"
 
-// WhyStep is one payment on the way to the root of the trouble.
+// WhyStep is one payment on the way to the root cause.
 type WhyStep struct {
 	TxID    string         `json:"tx_id"`
-	Payment *Payment       `json:"payment"` // null if it is not known here
+	Payment *Payment       `json:"payment"` // null if the payment is unknown
 	Reason  fastpay.Reason `json:"reason"`
-	Code    *string        `json:"code"`  // what most of the refusing weight says, of refused
-	About   []string       `json:"about"` // the validators that the reason is about
-	// On is the payment that the reason is about: a rival, or that of the next step.
+	Code    *string        `json:"code"`  // for refused: the reject code with the most weight
+	About   []string       `json:"about"` // the validators that the reason concerns
+	// On is the payment that the reason concerns: a rival, or the payment of the next step.
 	On *string `json:"on"`
-	// DeadlineOf is the payment whose expiry is this one's deadline; left out if that is its own valid_before.
+	// DeadlineOf is the payment whose expiry sets this payment's deadline. It is omitted if that is the payment itself.
 	DeadlineOf string         `json:"deadline_of,omitempty"`
-	Validators []Part         `json:"validators"` // each one's part in the payment, by index
+	Validators []Part         `json:"validators"` // by signer index
 	Rivals     []RivalPayment `json:"rivals"`     // payments for the same slot, the strongest first
 }
 
-// Part is a validator's part in a payment.
+// Part describes one validator's response to a payment.
 type Part struct {
 	Validator   string  `json:"validator"`
 	Index       int     `json:"index"`
 	Weight      uint64  `json:"weight"`
 	Voted       bool    `json:"voted"`
-	VotedMicros *string `json:"voted_unix_micros"` // when this peer saw the vote; null of an earlier run
-	// Code, Text, Retryable and RefusedMicros are the last refusal, and since when it
-	// is that one; null if this peer was given none. The text of INSUFFICIENT_FUNDS has
-	// what the validator counted, and at which block: it is that validator's word, and
-	// the wire has no other field for it.
+	VotedMicros *string `json:"voted_unix_micros"` // when this peer saw the vote; null if that was in an earlier run
+	// Code, Text and Retryable describe the validator's last refusal, and RefusedMicros is when it first gave that
+	// refusal. All are null if this peer received none. For INSUFFICIENT_FUNDS, Text contains the amounts and the block
+	// that the validator used. They are unverified, and the wire has no separate fields for them.
 	Code          *string `json:"code"`
 	Text          *string `json:"text"`
 	Retryable     *bool   `json:"retryable"`
 	RefusedMicros *string `json:"refused_unix_micros"`
-	// Reached says whether this peer reaches the validator, SinceMicros since when it
-	// does or does not, and Problem why not. It is null of this peer itself, and of a
-	// validator that was not reached since this peer started.
+	// Reached reports whether this peer can reach the validator, SinceMicros when that last changed, and Problem why it
+	// cannot. SinceMicros is null for this peer itself, and for a validator that it has not reached since it started.
 	Reached     bool    `json:"reached"`
 	SinceMicros *string `json:"since_unix_micros"`
 	Problem     *string `json:"problem"`
-	Head        *Head   `json:"head"` // what it last said of its own node
+	Head        *Head   `json:"head"` // the last state that it reported for its chain node
 }
 
 // RivalPayment is another payment for the same slot.
@@ -84,35 +80,34 @@ type RivalPayment struct {
 	Validators []string `json:"validators"` // that voted for it
 }
 
-// AskedPeer is a peer that was asked for a payment, or a member that could not be asked.
+// AskedPeer is a peer that was asked for a payment, or a validator that could not be asked.
 type AskedPeer struct {
-	PeerID  string  `json:"peer_id"` // empty of a member that is not connected
+	PeerID  string  `json:"peer_id"` // empty for a validator that is not connected
 	Name    *string `json:"name"`
 	Role    *string `json:"role"`
 	Held    bool    `json:"held"`
 	Problem *string `json:"problem"` // why it gave no answer
 }
 
-// Settlement is how a certified payment gets to the chain.
+// Settlement describes the submission of a certified payment to the chain.
 type Settlement struct {
-	// Turn is the validator whose turn it is to hand the payment to its node; null if
-	// this peer has not seen the QC form, by which the turns are counted, or it is too
-	// late.
+	// Turn is the validator that is currently due to submit the payment. The order of attempts starts when the QC
+	// forms, so it is null if this peer did not observe that, or if the payment has expired.
 	Turn *string `json:"turn"`
-	// Own is what this peer itself has done; null unless it is a validator.
+	// Own describes this peer's own attempts. It is null unless the peer is a validator.
 	Own *Submission `json:"own"`
 }
 
-// Submission is what a validator has done to put a payment on the chain, as far as it
-// remembers: not over a restart, and of what came to nothing only the last 1,024.
+// Submission describes a validator's attempts to settle a payment. A validator loses this record when it restarts, and
+// keeps it for only the last 1,024 payments that failed or expired.
 type Submission struct {
 	Attempts   uint64  `json:"attempts"`
 	LastMicros *string `json:"last_unix_micros"` // null before the first attempt
-	Result     *string `json:"result"`           // of the last attempt, as metrics name it
+	Result     *string `json:"result"`           // of the last attempt, as labelled in the metrics
 	Problem    *string `json:"problem"`          // why it failed; null if it did not
 }
 
-// Conviction is proof that somebody signed what excludes each other.
+// Conviction is a proof that a payer or validator signed two conflicting payments or votes.
 type Conviction struct {
 	Kind     string `json:"kind"`     // "payer" or "validator"
 	Offender string `json:"offender"` // an account or a validator's name
@@ -120,12 +115,11 @@ type Conviction struct {
 	TxB      string `json:"tx_b"`
 }
 
-// RecordOf looks up a payment, also one that has left the memory.
+// RecordOf looks up a payment in memory or on disk.
 type RecordOf func(id fastpay.ID) (rec replica.Record, ok bool, err error)
 
-// Why says why a payment is where it is. stale says that the peer's node has shown no
-// block for too long. Asked, Funds and Settlement are the caller's to fill in. The error
-// is of.
+// Why explains a payment's stage. stale reports that the peer's chain node has reported no block for too long. The
+// caller fills in Asked, Funds and Settlement. Any error comes from the lookup function.
 func (d *Describer) Why(id fastpay.ID, stale bool, of RecordOf) (Why, error) {
 	doc := Why{Schema: WhySchema, TxID: id.Hex(), Steps: []WhyStep{}, Asked: []AskedPeer{}, Convictions: []Conviction{}, Stale: stale}
 	members := make(map[common.Hash][]p2p.MemberInfo)
@@ -165,7 +159,6 @@ func (d *Describer) Why(id fastpay.ID, stale bool, of RecordOf) (Why, error) {
 	return doc, nil
 }
 
-// whyStep describes one payment of a trace.
 func (d *Describer) whyStep(s *fastpay.Step, rec *replica.Record, known bool, members map[common.Hash][]p2p.MemberInfo, o fastpay.Outlook, finalized fastpay.Block) WhyStep {
 	doc := WhyStep{TxID: s.ID.Hex(), Reason: s.Reason, About: []string{}, Validators: []Part{}, Rivals: []RivalPayment{}}
 	if !known {
@@ -176,9 +169,9 @@ func (d *Describer) whyStep(s *fastpay.Step, rec *replica.Record, known bool, me
 		return doc
 	}
 	doc.Payment = &payment
-	c, _ := d.rules.Committee(rec.Tx.CommitteeID()) // it is listed
+	c, _ := d.rules.Committee(rec.Tx.CommitteeID()) // PaymentOf has found it
 	if !s.Held {
-		// It has left the memory and is on the disk.
+		// The payment was evicted from memory and loaded from disk.
 		s.Case = d.storedCase(rec, c, o, finalized)
 		s.Diagnosis = fastpay.Diagnose(&s.Case)
 	}
@@ -202,8 +195,7 @@ func (d *Describer) whyStep(s *fastpay.Step, rec *replica.Record, known bool, me
 	return doc
 }
 
-// storedCase is what is known of a payment that only the disk has: not what it stands
-// on, nor who competes with it.
+// storedCase builds the case of a payment that exists only on disk, without its dependencies and rivals.
 func (d *Describer) storedCase(rec *replica.Record, c *fastpay.Committee, o fastpay.Outlook, finalized fastpay.Block) fastpay.Case {
 	out := fastpay.Case{
 		Committee: c, Stage: rec.Stage, Evidence: rec.Evidence, ValidBefore: rec.Tx.Envelope().ValidBefore, Finalized: finalized.Time,
@@ -221,7 +213,6 @@ func (d *Describer) storedCase(rec *replica.Record, c *fastpay.Committee, o fast
 	return out
 }
 
-// part describes a member's part in a payment.
 func (d *Describer) part(m *p2p.MemberInfo, rec *replica.Record, c *fastpay.Committee, heads []Head) Part {
 	doc := Part{
 		Validator: d.name(c, m.Index), Index: m.Index, Weight: m.Weight,
@@ -239,7 +230,6 @@ func (d *Describer) part(m *p2p.MemberInfo, rec *replica.Record, c *fastpay.Comm
 	return doc
 }
 
-// conviction describes evidence.
 func (d *Describer) conviction(e *fastpay.Evidence) Conviction {
 	a, b := e.Payments()
 	doc := Conviction{Kind: "payer", Offender: a.Sender().Hex(), TxA: a.ID().Hex(), TxB: b.ID().Hex()}
@@ -249,7 +239,7 @@ func (d *Describer) conviction(e *fastpay.Evidence) Conviction {
 	return doc
 }
 
-// reachedOf says which of a committee's members are reached, by signer index.
+// reachedOf reports which validators of a committee are reachable, by signer index.
 func reachedOf(members []p2p.MemberInfo) []bool {
 	out := make([]bool, len(members))
 	for i := range members {
@@ -267,8 +257,7 @@ func unfundedOf(members []p2p.MemberInfo) []bool {
 	return out
 }
 
-// TurnOf names the member whose turn it is to hand a payment to its node, as an attempt
-// comes after the others.
+// TurnOf returns the name of the validator that submits a payment at the given attempt.
 func (d *Describer) TurnOf(tx *fastpay.Tx, attempt uint64) (string, bool) {
 	c, ok := d.rules.Committee(tx.CommitteeID())
 	if !ok {
@@ -277,7 +266,7 @@ func (d *Describer) TurnOf(tx *fastpay.Tx, attempt uint64) (string, bool) {
 	return d.name(c, tx.Lane().Home(c, attempt)), true
 }
 
-// AskedOf describes who was asked for a payment.
+// AskedOf describes the peers that were asked for a payment.
 func AskedOf(asked []replica.Asked) []AskedPeer {
 	out := []AskedPeer{}
 	for _, a := range asked {

@@ -9,8 +9,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Address is an account or contract. Its text is 0x and 40 hex digits; mixed
-// case must be the address's EIP-55 checksum, so that a typing error shows.
+// Address is an account or contract. Its text form is 0x and 40 hex digits. Mixed case must match the EIP-55 checksum,
+// which catches typing errors.
 type Address common.Address
 
 // String returns the text with the EIP-55 checksum.
@@ -19,7 +19,7 @@ func (a Address) String() string { return common.Address(a).Hex() }
 // MarshalText returns the text with the EIP-55 checksum.
 func (a Address) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
-// UnmarshalText parses an address, whatever white space is around it.
+// UnmarshalText parses an address, ignoring surrounding white space.
 func (a *Address) UnmarshalText(text []byte) error {
 	s := string(bytes.TrimSpace(text))
 	digits, ok := strings.CutPrefix(s, "0x")

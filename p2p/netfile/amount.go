@@ -16,8 +16,8 @@ const (
 	maxAmountDigits = 39
 )
 
-// Amount is a whole number below 2^128: token units, or attodollars of a fee.
-// Its text is decimal digits and nothing else.
+// Amount is a whole number below 2^128, in token units or, for gas prices, in attodollars. Its text form has only
+// decimal digits.
 type Amount uint256.Int
 
 // String returns the decimal digits.
@@ -29,7 +29,7 @@ func (a Amount) String() string {
 // MarshalText returns the decimal digits.
 func (a Amount) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
-// UnmarshalText parses decimal digits, whatever white space is around them.
+// UnmarshalText parses decimal digits, ignoring surrounding white space.
 func (a *Amount) UnmarshalText(text []byte) error {
 	s := strings.TrimSpace(string(text))
 	if !isDigits(s) {
@@ -43,9 +43,8 @@ func (a *Amount) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// FormatAmount writes token units as people read them: exact, with at least two
-// digits behind the point and otherwise no trailing zeros; an asset with fewer
-// than two decimals gets all it has. 10500000 units at 6 decimals are "10.50".
+// FormatAmount formats token units as an exact decimal number. It keeps at least two decimal places, or all of them if
+// the asset has fewer, and drops other trailing zeros. 10500000 units at 6 decimals are "10.50".
 func FormatAmount(units uint256.Int, decimals uint8) string {
 	digits := units.Dec()
 	places := int(decimals)
@@ -63,9 +62,9 @@ func FormatAmount(units uint256.Int, decimals uint8) string {
 	return whole + "." + fraction
 }
 
-// ParseAmount reads an amount as people write it and returns token units: "10", "10.50" and
-// ".5", also "0,50", "1,000.00" and "1.000,00". It is exact: what the asset cannot express is
-// an error, and so is "1,000", which is a thousand in one country and one in another.
+// ParseAmount parses a decimal amount and returns token units. It accepts "10", "10.50" and ".5", and also "0,50",
+// "1,000.00" and "1.000,00". It never rounds: more decimal places than the asset has are an error. So is "1,000", which
+// means a thousand in some countries and one in others.
 func ParseAmount(text string, decimals uint8) (uint256.Int, error) {
 	text = strings.TrimSpace(text)
 	whole, fraction, ok := splitAmount(text)
@@ -87,15 +86,13 @@ func ParseAmount(text string, decimals uint8) (uint256.Int, error) {
 }
 
 const (
-	// groupMarks are what people put between the digits of large numbers: spaces of three
-	// kinds and two apostrophes beside comma and point.
-	groupMarks = ",. \u00a0\u202f'’"
-	// groupDigits is how many digits stand between two of them.
+	// groupMarks are the accepted digit group separators: comma, point, three kinds of space and two apostrophes.
+	groupMarks  = ",. \u00a0\u202f'’"
 	groupDigits = 3
 )
 
-// splitAmount returns the digits before and behind the decimal sign, which is the last comma
-// or point unless there are more of the same.
+// splitAmount returns the digits before and after the decimal separator. That is the last comma or point, unless the
+// same character occurs more than once.
 func splitAmount(text string) (whole, fraction string, ok bool) {
 	whole = text
 	if last := strings.LastIndexAny(text, ",."); last >= 0 && strings.Count(text, text[last:last+1]) == 1 {
@@ -110,8 +107,7 @@ func splitAmount(text string) (whole, fraction string, ok bool) {
 	return whole, fraction, isDigits(whole + fraction)
 }
 
-// ungroup returns the digits of a whole number that has a mark between its groups; ok is false
-// if it is none.
+// ungroup removes the group separator mark from a whole number. ok is false if text is not correctly grouped.
 func ungroup(text, mark string) (digits string, ok bool) {
 	groups := strings.Split(text, mark)
 	for i, g := range groups {
@@ -130,8 +126,7 @@ func isDigits(s string) bool {
 	return s != "" && strings.Trim(s, "0123456789") == ""
 }
 
-// parseUnits reads decimal digits, none for zero. Its error continues a sentence
-// about the amount.
+// parseUnits parses decimal digits; an empty string is zero. The caller prefixes its error with the amount.
 func parseUnits(digits string) (uint256.Int, error) {
 	var n uint256.Int
 	if digits == "" {

@@ -11,11 +11,10 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// digestTag is the domain of the network digest.
 const digestTag = "allegro/v1/network"
 
-// agreement is what all peers of a network must agree on. Its field order is the
-// RLP order; see [File.Digest].
+// agreement holds the settings that all peers of a network must agree on. The field order is the RLP order; see
+// [File.Digest].
 type agreement struct {
 	Version    uint64
 	ChainID    uint64
@@ -48,7 +47,7 @@ type agreedCommittee struct {
 	Start   uint64
 	End     uint64
 	Members []agreedMember
-	Gas     *fastpay.Gas  `rlp:"optional"` // nil for the usual one, unless there are fees
+	Gas     *fastpay.Gas  `rlp:"optional"` // nil for the default, unless there are fees
 	Fees    *fastpay.Fees `rlp:"optional"` // nil if there are none
 }
 
@@ -59,21 +58,21 @@ type agreedMember struct {
 	Sponsor common.Address
 }
 
-// Digest identifies the network: peers with the same digest agree on everything
-// that decides what is valid, signed and settled. Names, symbols and members'
-// addresses are left out, and so is every order that has no meaning. It is
+// Digest identifies the network. Peers with the same digest agree on every setting that affects validity, voting and
+// settlement. It does not cover names, symbols, members' addresses, or the order of lists whose order has no meaning.
+// With H from [fastpay.H], it is
 //
 //	H("allegro/v1/network", rlp([version, chain_id, block_time_seconds, finality, lane, fifo,
 //	  [[asset20, decimals, min_amount] …], [max_fee …], fee_token20,
 //	  [min_settle_seconds, max_life_seconds, default_life_seconds, sponsored_per_payer_per_hour],
 //	  [[epoch, start, end, [[key32, weight, node_key32, sponsor20] …]] …]]))
 //
-// A committee whose payments have another tip than 0 or another gas limit than 1,000,000 has [tip, gas_limit]
-// behind its members. One with fees has [tip, gas_limit] and [fee, surcharge] there.
+// A committee with a tip other than 0 or a gas limit other than 1,000,000 has [tip, gas_limit] after its members. A
+// committee with fees has [tip, gas_limit] and [fee, surcharge] there.
 //
-// with H of [fastpay.H]. finality and lane are the file's words, with "vault" ("vault2" for version 2) a space and the address, fifo is 1 or 0,
-// assets ascend by address, fees by value, committees by their place in the file
-// and members by key.
+// finality and lane are the file's strings, except that a vault's lane is "vault" ("vault2" for version 2), a space and
+// the address. fifo is 1 or 0. Assets are sorted by address, fees by value and members by key; committees keep the
+// order of the file.
 func (f *File) Digest() common.Hash {
 	encoded, err := rlp.EncodeToBytes(f.agreement())
 	if err != nil {
@@ -82,7 +81,7 @@ func (f *File) Digest() common.Hash {
 	return fastpay.H(digestTag, encoded)
 }
 
-// place says where the accounts' money is.
+// laneText returns the lane as it appears in the digest.
 func (c Chain) laneText() string {
 	text := string(c.Lane)
 	if c.VaultVersion != 0 {
@@ -94,7 +93,7 @@ func (c Chain) laneText() string {
 	return fmt.Sprintf("%s 0x%x", text, c.Vault[:])
 }
 
-// agreement puts what counts into an order that does not depend on the file's.
+// agreement returns the agreed settings in canonical order.
 func (f *File) agreement() *agreement {
 	a := &agreement{
 		Version:   f.Version,

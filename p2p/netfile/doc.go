@@ -1,12 +1,10 @@
-// Package netfile is network.toml, the file that all peers of one network
-// share: the chain, the assets, the fees and limits, and the committees with
-// their members' names, keys and addresses. What is one peer's own, such as its
-// node's URL or its keys, is not in it.
+// Package netfile reads and writes network.toml, the file that all peers of a network share. It defines the chain, the
+// assets, the fees and limits, and the committees with their members' names, keys and addresses. A peer's own settings,
+// such as its node's URL and its keys, are not in it.
 //
-// [Load] or [Parse] returns a [File] that has been checked as a whole, so its
-// [File.Rules], its [File.Digest] and its lookups can be used without further
-// checks. Two peers work together if their digests are equal; names and
-// addresses are not part of it, so that they can change while the network runs.
+// [Load] and [Parse] return a fully validated [File], whose [File.Rules], [File.Digest] and lookups need no further
+// checks. [New] starts the file of a new network. Two peers can work together if their digests are equal. The digest
+// does not cover names and addresses, so those can change while the network runs.
 //
-// Section numbers in comments are those of docs/spec.md.
+// Section numbers in comments refer to docs/spec.md.
 package netfile

@@ -17,7 +17,7 @@ func (c Committee) Fees() fastpay.Fees {
 	return fastpay.Fees{Base: uint256.Int(c.Fee), Surcharge: uint256.Int(c.Surcharge)}
 }
 
-// SetFees sets the committee's fees. On a payment lane it raises the gas limit to the least that fees require.
+// SetFees sets the committee's fees. On a payment lane it raises the gas limit to the minimum that fees require.
 func (c *Committee) SetFees(lane Lane, fees fastpay.Fees) {
 	c.Fee, c.Surcharge = Amount(fees.Base), Amount(fees.Surcharge)
 	if !fees.IsZero() {

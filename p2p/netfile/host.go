@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// CheckHost refuses what is no name of a host alone: one with a scheme, a port or a wildcard.
+// CheckHost returns an error unless name is a bare host name, without a scheme, port or wildcard.
 func CheckHost(name string) error {
 	u, err := url.Parse("http://" + name)
 	if err != nil || u.Host != name || u.Hostname() == "" || u.Port() != "" || strings.Contains(name, "*") {

@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// Key is a public key of 32 bytes. Its text is 0x and 64 hex digits, or empty
-// for no key, which is all zeros.
+// Key is a 32-byte public key. Its text form is 0x and 64 hex digits, or empty for the zero key.
 type Key [32]byte
 
 // String returns the text in lower case.
@@ -22,7 +21,7 @@ func (k Key) String() string {
 // MarshalText returns the text in lower case.
 func (k Key) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// UnmarshalText parses a key, whatever white space is around it.
+// UnmarshalText parses a key, ignoring surrounding white space.
 func (k *Key) UnmarshalText(text []byte) error {
 	text = bytes.TrimSpace(text)
 	if len(text) == 0 {

@@ -11,12 +11,10 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// maxSize bounds what is read of a file, in bytes. The largest committee takes
-// about half of a MiB, so eight epochs of it fit.
+// maxSize bounds the size of a file in bytes. The largest committee takes about half a MiB, so eight such epochs fit.
 const maxSize = 4 << 20
 
-// Parse reads and checks a network file. An error names the line, or the member
-// or table that is at fault, and what was probably meant.
+// Parse parses and validates a network file. An error names the faulty line, member or table, and suggests a fix.
 func Parse(data []byte) (*File, error) {
 	f, err := parse(data)
 	if err != nil {
@@ -25,8 +23,8 @@ func Parse(data []byte) (*File, error) {
 	return f, nil
 }
 
-// Load reads and checks the network file at path. The error wraps
-// [fs.ErrNotExist] if there is none; else it is as that of [Parse].
+// Load reads and validates the network file at path. If the file does not exist, the error wraps [fs.ErrNotExist].
+// Other errors are like those of [Parse].
 func Load(path string) (*File, error) {
 	data, err := read(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -55,7 +53,7 @@ func (f *File) Encode() ([]byte, error) {
 	return data, nil
 }
 
-// read returns the bytes of a file, one more than allowed at most.
+// read returns at most maxSize+1 bytes of a file.
 func read(path string) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -7,17 +7,15 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// String names the network for a banner or a log line: its name, its chain and
-// the beginning of its digest.
+// String describes the network for a banner or a log line: its name, its chain and the start of its digest.
 func (f *File) String() string {
 	digest := f.Digest()
 	return fmt.Sprintf("%s (chain %d, digest 0x%x…)", f.Name, f.Chain.ID, digest[:4])
 }
 
-// MembersOf returns the members of a committee by signer index, nil if the file
-// has no committee of that id. It computes the committees' ids anew: keep its
-// result instead of asking [File.Member] in a loop. The caller owns the slice
-// but not the address lists in it.
+// MembersOf returns a committee's members by signer index, or nil if the file has no committee with that id. It
+// recomputes the committees' ids, so keep its result instead of calling [File.Member] in a loop. The caller owns the
+// slice, but not the address lists in it.
 func (f *File) MembersOf(committeeID common.Hash) []Member {
 	for _, c := range f.AllCommittees() {
 		committee, err := f.committee(c)
@@ -37,8 +35,7 @@ func (f *File) Member(committeeID common.Hash, index int) (Member, bool) {
 	return members[index], true
 }
 
-// MemberName returns the name of the member at a signer index, "member 3" for
-// one that the file does not have.
+// MemberName returns the name of the member at a signer index, or a name like "member 3" if the file does not have it.
 func (f *File) MemberName(committeeID common.Hash, index int) string {
 	if m, ok := f.Member(committeeID, index); ok {
 		return m.Name
@@ -46,8 +43,8 @@ func (f *File) MemberName(committeeID common.Hash, index int) string {
 	return fmt.Sprintf("member %d", index)
 }
 
-// AssetNamed returns the asset that people name by its symbol or address, or the first
-// one if the text is empty. The error lists what there is.
+// AssetNamed returns the asset with the given symbol or address, or the first asset if text is empty. If none matches,
+// the error lists the symbols.
 func (f *File) AssetNamed(text string) (Asset, error) {
 	if text == "" {
 		return f.Assets[0], nil
@@ -68,7 +65,7 @@ func (f *File) AssetNamed(text string) (Asset, error) {
 	return Asset{}, fmt.Errorf("asset %q is not in the network file: it has %s", text, strings.Join(symbols, ", "))
 }
 
-// AssetBySymbol returns the asset of a symbol, whatever its case and the white space around it.
+// AssetBySymbol returns the asset with the given symbol, ignoring case and surrounding white space.
 func (f *File) AssetBySymbol(symbol string) (Asset, bool) {
 	symbol = strings.TrimSpace(symbol)
 	for _, a := range f.Assets {
@@ -79,7 +76,7 @@ func (f *File) AssetBySymbol(symbol string) (Asset, bool) {
 	return Asset{}, false
 }
 
-// AssetByAddress returns the asset of a token's contract.
+// AssetByAddress returns the asset with the given contract address.
 func (f *File) AssetByAddress(address common.Address) (Asset, bool) {
 	for _, a := range f.Assets {
 		if a.Address == Address(address) {

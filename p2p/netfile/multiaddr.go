@@ -6,11 +6,10 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// exampleAddress is what an error about an address shows.
 const exampleAddress = "/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…"
 
-// peerOf checks the form of a member's multiaddr and returns the peer id that it
-// ends in. Which transports are dialed is for the network layer to say.
+// peerOf checks the format of a member's multiaddr and returns its peer id. The network layer decides which transports
+// are supported.
 func peerOf(addr string) (string, error) {
 	parsed, err := ma.NewMultiaddr(addr)
 	if err != nil {

@@ -8,17 +8,15 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// partTag is the domain of the digests of parts.
 const partTag = "allegro/v1/part"
 
-// Parts are the digests of what peers of a network must agree on, part by part: "network",
-// "assets", "fees", "limits" and each "committee/<epoch>". Peers compare the parts that
-// both have, so that a file with a further committee, or with parts that this version does
-// not know, works with one without. The digest of a part is
+// Parts returns a digest for each part of the agreed settings: "network", "assets", "fees", "limits" and each
+// "committee/<epoch>". Peers compare only the parts that both have, so a file with an additional committee, or with
+// parts from a newer version, remains compatible. The digest of a part is
 //
 //	H("allegro/v1/part", rlp([name, …]))
 //
-// with the values of the part as they stand in [File.Digest]:
+// where the values are encoded as in [File.Digest]:
 //
 //	network            version, chain_id, block_time_seconds, finality, lane, fifo
 //	assets             [asset20, decimals, min_amount] …

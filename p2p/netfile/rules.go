@@ -11,8 +11,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Rules returns the protocol's rules of this network, among them the committees
-// with their ids. It fails if the file is not valid.
+// Rules returns the network's protocol rules, including its committees. It fails if the file is not valid.
 func (f *File) Rules() (*fastpay.Rules, error) {
 	if err := f.Validate(); err != nil {
 		return nil, err
@@ -20,7 +19,7 @@ func (f *File) Rules() (*fastpay.Rules, error) {
 	return f.rules()
 }
 
-// rules builds the rules of a file whose words are known.
+// rules builds the rules without validating the file first.
 func (f *File) rules() (*fastpay.Rules, error) {
 	cfg := fastpay.Config{
 		MinSettle:   f.Limits.MinSettleSeconds,
@@ -51,7 +50,6 @@ func (f *File) rules() (*fastpay.Rules, error) {
 	return r, f.applySuccessions(r)
 }
 
-// committee builds one of the file's committees.
 func (f *File) committee(c Committee) (*fastpay.Committee, error) {
 	var members []fastpay.Member
 	var sponsors []common.Address
@@ -66,16 +64,14 @@ func (f *File) committee(c Committee) (*fastpay.Committee, error) {
 	return built.WithFees(c.Fees(), sponsors)
 }
 
-// usualGas is that of payments whose committee names none.
 var defaultGas = fastpay.Gas{Limit: fastpay.PaymentGas}
 
-// Gas is what the chain transactions of the committee's payments have.
+// Gas returns the gas settings of the committee's payments, with the defaults applied.
 func (c Committee) Gas() fastpay.Gas {
 	return fastpay.Gas{Limit: cmp.Or(c.GasLimit, defaultGas.Limit), Tip: uint256.Int(c.TipPerGas)}
 }
 
-// bySigner returns a copy of members in the order of their signer indexes:
-// ascending by key.
+// bySigner returns a copy of members in the order of their signer indexes, which is ascending by key.
 func bySigner(members []Member) []Member {
 	sorted := slices.Clone(members)
 	slices.SortFunc(sorted, func(a, b Member) int { return bytes.Compare(a.Key[:], b.Key[:]) })

@@ -18,7 +18,7 @@ const (
 // embedded chain and anvil, or that of Tempo's development node.
 func (c Chain) Development() bool { return c.ID == 31337 || c.ID == 1337 }
 
-// SetSafeLimits raises the file's least settlement time and least amounts to the defaults of a real chain.
+// SetSafeLimits raises the file's minimum settlement time and minimum amounts to the defaults of a real chain.
 func (f *File) SetSafeLimits() {
 	l := &f.Limits
 	l.MinSettleSeconds = max(l.MinSettleSeconds, safeMinSettle)
@@ -51,7 +51,7 @@ func (f *File) Risks() []Risk {
 	committees := f.AllCommittees()
 	have, safe := committees[len(committees)-1].Fees(), DefaultFees(f.Chain.Lane)
 	if !safe.IsZero() && !have.Base.Lt(&safe.Base) && !new(have.Max()).Lt(new(safe.Max())) {
-		return risks // the least amount does not matter if every payment pays for its gas
+		return risks // the minimum amount does not matter if every payment pays for its gas
 	}
 	fee := Risk{"committee.fee", fmt.Sprintf("the fee is %s units and the surcharge %s, which may not cover a payment's gas: anybody can make the validators lose money",
 		have.Base.Dec(), have.Surcharge.Dec()), "raise them with allegro committee propose --fee and --surcharge"}

@@ -15,8 +15,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Succession is the encoded word of a committee's quorum for the one that has followed it: see
-// [fastpay.Succession]. Its text is 0x and hex digits.
+// Succession is an encoded [fastpay.Succession]. Its text form is 0x and hex digits.
 type Succession []byte
 
 // MarshalText returns the text in lower case.
@@ -33,14 +32,14 @@ func (s *Succession) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Following returns a copy of the file that has all committees which its rules come to know.
+// Following returns a copy of the file that includes every committee that is added to rules, now or later.
 func (f *File) Following(rules *fastpay.Rules) *File {
 	next := *f
 	next.liveRules = rules
 	return &next
 }
 
-// Now returns the file as it is to be written for who begins with it today.
+// Now returns a copy of the file whose Successions are up to date, ready to be written for a new peer.
 func (f *File) Now() *File {
 	next := *f
 	if next.liveRules != nil {
@@ -53,12 +52,12 @@ func (f *File) Now() *File {
 	return &next
 }
 
-// SuccessionsName is the file, in the folder of a peer's database, that has the successions which the peer has
-// learnt, one a line.
+// SuccessionsName is the name of the file in a peer's database directory that lists the successions it has received,
+// one per line.
 const SuccessionsName = "successions"
 
-// Continue returns the file with the successions of a running or earlier peer, which are in a folder; f itself if
-// there are none.
+// Continue returns the file extended by the successions that a peer has stored in dir. It returns f itself if dir has
+// none, or fewer than f.
 func (f *File) Continue(dir string) (*File, error) {
 	text, err := os.ReadFile(filepath.Join(dir, SuccessionsName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -86,8 +85,8 @@ func (f *File) Continue(dir string) (*File, error) {
 	return &next, nil
 }
 
-// AllCommittees returns those that the file lists and those that followed by succession, by epoch. The caller
-// owns the slice, and nothing in it.
+// AllCommittees returns the file's committees followed by their successors, in order of epoch. The caller owns the
+// slice, but not the member lists in it.
 func (f *File) AllCommittees() []Committee {
 	all := slices.Clone(f.Committees)
 	for _, s := range f.Now().Successions {
@@ -100,7 +99,7 @@ func (f *File) AllCommittees() []Committee {
 	return all
 }
 
-// committeeOf describes a proposed committee as a network file does.
+// committeeOf converts a proposed committee to its form in a network file.
 func committeeOf(p *fastpay.Proposal) Committee {
 	c := p.Committee()
 	out := Committee{Epoch: c.Epoch(), Start: c.Start(), End: c.End(), Fee: Amount(c.Fees().Base), Surcharge: Amount(c.Fees().Surcharge)}
@@ -116,8 +115,8 @@ func committeeOf(p *fastpay.Proposal) Committee {
 	return out
 }
 
-// Propose returns the committee of a successor and its seats as a proposal has them. proofs are the signatures
-// of vote keys for their seats: see [fastpay.Seat].
+// Propose validates the next committee and returns it with its seats, in the form that a proposal needs. proofs maps
+// vote keys to their signatures of their seats: see [fastpay.Seat].
 func (f *File) Propose(next Committee, proofs map[Key][]byte) (*fastpay.Committee, []fastpay.Seat, error) {
 	if err := next.check(f.Chain.Lane, f.Fees); err != nil {
 		return nil, nil, err
@@ -133,7 +132,7 @@ func (f *File) Propose(next Committee, proofs map[Key][]byte) (*fastpay.Committe
 	return c, seats, nil
 }
 
-// SignSeat signs for a member's seat with its vote key: see [fastpay.SeatDigest].
+// SignSeat signs a member's seat with its vote key: see [fastpay.SeatDigest].
 func SignSeat(chainID uint64, m Member, key ed25519.PrivateKey) []byte {
 	digest := fastpay.SeatDigest(chainID, fastpay.Member{Key: m.Key, NodeKey: m.NodeKey},
 		fastpay.Seat{Name: m.Name, Sponsor: common.Address(m.Sponsor), Addresses: m.Addresses})
@@ -152,7 +151,7 @@ func (f *File) ParseProposal(last *fastpay.Committee, raw []byte) (*fastpay.Prop
 	return p, nil
 }
 
-// ParseSuccession decodes and verifies which committee has followed the last one.
+// ParseSuccession decodes and verifies a succession from the last committee to the next.
 func (f *File) ParseSuccession(last *fastpay.Committee, raw []byte) (*fastpay.Succession, error) {
 	s, err := last.ParseSuccession(raw)
 	if err != nil {
@@ -173,7 +172,7 @@ func (f *File) Sponsors(committeeID common.Hash) []common.Address {
 	return out
 }
 
-// succeed adds the committees that followed by succession to the rules of those that the file lists.
+// applySuccessions verifies the file's successions and adds their committees to r.
 func (f *File) applySuccessions(r *fastpay.Rules) error {
 	for i, raw := range f.Successions {
 		committees := r.Committees()

@@ -10,31 +10,29 @@ import (
 )
 
 const (
-	// maxLife is the longest max_life_seconds, one day (section 8).
+	// maxLife is the largest max_life_seconds: one day (section 8).
 	maxLife = 86_400
-	// walletSlack is by how much max_life_seconds must exceed min_settle_seconds:
-	// wallets stay five seconds inside either, since clocks and blocks differ
-	// (section 5).
+	// walletSlack is the amount by which max_life_seconds must exceed min_settle_seconds. Wallets keep a margin of five
+	// seconds from each, because clocks and blocks differ (section 5).
 	walletSlack = 10
-	// maxDecimals is the most decimals with which one token is still below
-	// 2^128 units.
+	// maxDecimals is the most decimals for which one token is below 2^128 units.
 	maxDecimals = 38
-	// maxName bounds a name or symbol in bytes, so that it fits a table's column.
+	// maxName bounds a name or symbol in bytes, so that it fits in a table column.
 	maxName = 64
 )
 
-// publicChains are the chains whose newest blocks may vanish although they have
-// finality: a payment that rests on one could lose its money (section 9j).
+// publicChains are chains with finality, whose latest blocks can still be replaced. A payment that depends on such a
+// block could lose its money (section 9j).
 var publicChains = map[uint64]string{
 	4217:  "Tempo's main network",
 	42431: "Tempo's public test network",
 }
 
-// Public reports whether the chain is one of Tempo's public ones.
+// Public reports whether the chain is one of Tempo's public networks.
 func (c Chain) Public() bool { return publicChains[c.ID] != "" }
 
-// Validate reports the first fault of the file, with the table and key it is in
-// and the remedy. A valid file has rules and an encoding.
+// Validate returns the first fault in the file, with its table, its key and a remedy. For a valid file, [File.Rules]
+// and [File.Encode] succeed.
 func (f *File) Validate() error {
 	if err := f.check(); err != nil {
 		return fmt.Errorf("network file: %w", err)
@@ -42,7 +40,7 @@ func (f *File) Validate() error {
 	return nil
 }
 
-// check is Validate without the file in the error.
+// check is Validate without the "network file" prefix in the error.
 func (f *File) check() error {
 	if f.Version != Version {
 		return fmt.Errorf("version is %d: this program reads version %d", f.Version, Version)
@@ -86,9 +84,8 @@ func (c Chain) check() error {
 	}
 }
 
-// LeastSettleSeconds is the lowest min_settle_seconds that the chain allows, in
-// seconds: three block times, the finality lag (one block time, or none without
-// finality) and three seconds (section 8).
+// LeastSettleSeconds returns the lowest min_settle_seconds that the chain allows: three block times, plus the finality
+// lag (one block time, or none without finality), plus three seconds (section 8).
 func (c Chain) LeastSettleSeconds() uint64 {
 	blocks := uint64(3)
 	if c.Finality == Finalized {
@@ -165,8 +162,8 @@ func (l Limits) check(c Chain) error {
 	return nil
 }
 
-// checkName checks what is shown to people: printable, without spaces, so that
-// it can stand in a table, a log line and a command.
+// checkName checks a display name. It must be printable and have no spaces, so that it can appear in a table, a log
+// line or a command.
 func checkName(what, s string) error {
 	unfit := func(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) }
 	switch {

@@ -73,8 +73,7 @@ func (c Committee) check(lane Lane, fees Fees) error {
 	return nil
 }
 
-// check checks one member and returns the peer id that its addresses name, "" if
-// it has none.
+// check validates one member and returns the peer id in its addresses, or "" if it has no addresses.
 func (m Member) check(lane Lane) (peer string, err error) {
 	none, nodeKey := Key{}, lane.kind().nodeKey
 	switch {

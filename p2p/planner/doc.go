@@ -1,5 +1,4 @@
-// Package planner finds where an account's next payment stands and what funds it: the
-// state of its lanes at the newest finalized block, the evidence of a replica, and the
-// promises of this peer. A wallet signs what it plans; a peer without keys plans for
-// wallets elsewhere.
+// Package planner plans an account's next payment: its slot, fee, expiry and the credits that fund it. It combines the
+// chain state at the newest finalized block, a replica's evidence and this peer's own promises. A wallet signs the
+// payments that it plans; a peer without keys plans for external wallets.
 package planner

@@ -12,54 +12,54 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// clockSlack is how far a payment's expiry stays inside the limits that
-// validators apply, in seconds: their clocks and blocks differ by this much.
+// clockSlack is the margin, in seconds, that a payment's expiry keeps from the validators' limits. Their clocks and
+// blocks may differ by this much.
 const clockSlack = 5
 
-// Parents says which incoming payments a payment cites as funds.
+// Parents selects the incoming payments that a payment cites as funds.
 type Parents struct {
-	// Auto cites none if the balance covers the amount, else the fewest that do.
+	// Auto cites none if the balance covers the amount, and otherwise as few as possible.
 	Auto bool
 	// IDs are cited if Auto is not set.
 	IDs []fastpay.ID
 }
 
-// Order is a payment to be made.
+// Order describes a payment to make.
 type Order struct {
-	// From is the account that pays, one of the wallet's. Zero: its first one.
+	// From is the paying account, which must belong to the wallet. Zero selects the wallet's first account.
 	From    common.Address
 	To      common.Address
 	Asset   common.Address
 	Amount  uint256.Int // token units
 	Parents Parents
-	Note    string // its SHA-256 is in the payment; empty for none
-	// Payout has the payee get the money in its own account, outside the vault that it is in (section 11).
+	Note    string // the payment carries its SHA-256; empty for none
+	// Payout pays the money out of the vault, to the payee's ordinary account (section 11).
 	Payout bool
-	// HashOnly keeps a wallet from sending the text of Note. The payee of a request has it already.
+	// HashOnly stops the wallet from sending the text of Note, for example because the payee issued the request and
+	// already has it.
 	HashOnly bool
 }
 
-// Matches reports whether an envelope is what an account's order asks for: the same payee, token,
-// amount and note.
+// Matches reports whether an envelope fulfils the order for the given payer: the payee, token, amount, payout flag and
+// note are the same.
 func (o *Order) Matches(from common.Address, env *fastpay.Envelope) bool {
 	return env.Sender == from && env.Recipient == o.To && env.Asset == o.Asset && env.Amount == o.Amount && env.Payout == o.Payout && env.Note == fastpay.NoteHash(o.Note)
 }
 
-// Plan returns the envelope of an account's next payment, to be signed, and what the
-// account has. An error that wraps a [fastpay.Code] says why no such payment can be made
-// now.
+// Plan returns the unsigned envelope of an account's next payment, and the account's funds. An error that wraps a
+// [fastpay.Code] explains why the payment cannot be made now.
 func (t *Turn) Plan(ctx context.Context, from common.Address, o Order) (fastpay.Envelope, fastpay.Funds, error) {
 	return t.plan(ctx, from, o, (*fastpay.Ledger).PlanUntil)
 }
 
-// Next is [Turn.Plan] for who does not ask what the account has.
+// Next is like [Turn.Plan], but cheaper because it does not return the funds.
 func (t *Turn) Next(ctx context.Context, from common.Address, o Order) (fastpay.Envelope, error) {
 	env, _, err := t.plan(ctx, from, o, (*fastpay.Ledger).Next)
 	return env, err
 }
 
-// Stands reports whether an envelope that was planned before still is that of its account's next
-// payment, with time enough to be signed.
+// Stands reports whether a previously planned envelope is still the account's next payment, and still has enough
+// lifetime left to be signed.
 func (t *Turn) Stands(ctx context.Context, env *fastpay.Envelope) (bool, error) {
 	least := t.leastExpiry(t.now())
 	if env.CommitteeID != t.committee.ID() || env.ValidBefore < least {
@@ -135,8 +135,8 @@ func (t *Turn) fee(l *fastpay.Ledger, env fastpay.Envelope, until uint64) (uint2
 	return l.RequiredFee(&env, t.planner.snap)
 }
 
-// limitExpiry lowers a plan's expiry to what the parents that it cites allow: an
-// unexecuted one counts until it or a payment below it expires.
+// limitExpiry lowers a plan's expiry to that of its parents. A pending parent counts until it or one of its
+// predecessors expires.
 func limitExpiry(b *fastpay.Board, plan *fastpay.Plan) {
 	for _, id := range plan.Parents {
 		for {
@@ -153,14 +153,14 @@ func limitExpiry(b *fastpay.Board, plan *fastpay.Plan) {
 	}
 }
 
-// refusedBelow returns an error if a payment that the next one would stand on was
-// refused for good by so many members that it never certifies.
+// checkPredecessors returns an error if a pending predecessor of the next payment is REJECTED, so that it can never be
+// certified.
 func checkPredecessors(b *fastpay.Board, prev fastpay.ID) error {
 	for {
 		tx, ok := b.Tx(prev)
 		stage := b.Stage(prev)
 		if !ok || stage.Rank() >= fastpay.StageCertified.Rank() {
-			return nil // a quorum has voted for all that is below
+			return nil // a quorum has voted for all earlier payments
 		}
 		if stage == fastpay.StageRejected {
 			return fastpay.Errorf("%w: the validators refused the earlier payment %s: the account can pay again when it expires at %v",
@@ -170,9 +170,9 @@ func checkPredecessors(b *fastpay.Board, prev fastpay.ID) error {
 	}
 }
 
-// now is the median of the chain times that members say it is, or this peer's
-// own while none has said (section 5). Members that lie cannot move it below the
-// block's time, or above this peer's own by more than clocks differ.
+// now returns the median of the chain times that validators report, or this peer's own estimate if there are no reports
+// (section 5). Dishonest validators cannot move it below the block's time, or more than clockSlack above the own
+// estimate.
 func (t *Turn) now() uint64 {
 	p := t.planner
 	at := p.snap.Block()
@@ -192,8 +192,8 @@ func (t *Turn) now() uint64 {
 	return min(max(reported[len(reported)/2], at.Time), own+clockSlack)
 }
 
-// leastExpiry is the time until which a payment that is signed now has to live at least. In the last minutes of
-// a committee's office it is the end of that, as long as the chain can execute the payment before.
+// leastExpiry returns the earliest valid_before of a payment that is signed now. Shortly before a committee change,
+// that is the end of the epoch, as long as the chain can still execute the payment by then.
 func (t *Turn) leastExpiry(now uint64) uint64 {
 	rules := t.planner.cfg.Rules
 	least := now + rules.MinSettle() + clockSlack
@@ -203,12 +203,12 @@ func (t *Turn) leastExpiry(now uint64) uint64 {
 	return least
 }
 
-// ErrRelieved means that the committee in office certifies no further payment before its successor takes over,
-// which will take it: see [Planner.Bridge]. It comes with [fastpay.TemporaryUnavailable].
+// ErrRelieved means that the active committee certifies no more payments because its successor is about to start. The
+// successor will accept the payment: see [Planner.Bridge]. The error also wraps [fastpay.TemporaryUnavailable].
 var ErrRelieved = errors.New("another committee takes over")
 
-// expiry is the valid_before of a payment: the default life, shortened to what
-// its credits and the committee allow.
+// expiry returns a payment's valid_before: the default lifetime, shortened to fit its credits and the committee's
+// epoch.
 func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 	rules := t.planner.cfg.Rules
 	end, least := rules.End(t.committee), t.leastExpiry(now)
@@ -233,8 +233,8 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 	return expiry, nil
 }
 
-// Bridge calls plan until it does not fail with [ErrRelieved]: the seconds between two committees pass without
-// anybody being asked to pay again.
+// Bridge calls plan again after each change of the replica, for as long as it fails with [ErrRelieved]. Callers thus
+// wait out the few seconds of a committee change instead of failing.
 func (p *Planner) Bridge(ctx context.Context, plan func() error) error {
 	for {
 		changed := p.cfg.Replica.Changed()

@@ -14,7 +14,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Config is what a Planner needs.
+// Config configures a Planner.
 type Config struct {
 	Rules   *fastpay.Rules
 	Replica *replica.Replica
@@ -25,44 +25,43 @@ type Config struct {
 	Reserved func(owner, asset common.Address) uint256.Int
 }
 
-// Planner holds one peer's view of what accounts may spend. Its methods are safe for
-// concurrent use.
+// Planner tracks one peer's view of the funds that accounts may spend. Its methods are safe for concurrent use.
 type Planner struct {
 	cfg   Config
 	exits ExitReader
 
 	mu       sync.Mutex    // guards next
-	next     *pendingBlock // the block to move to at the next turn; nil if there is no newer one
-	pinned   chan struct{} // closed once the chain was seen
+	next     *pendingBlock // the block for the next turn; nil if there is no newer one
+	pinned   chan struct{} // closed when the first block is pinned
 	firstPin sync.Once
 
-	// turn is held by whoever uses what is below. It is a channel, not a mutex,
-	// because the node may be asked while it is held.
+	// turn guards the fields below. It is a channel, not a mutex, because its holder may call the chain node and
+	// waiting must be cancellable.
 	turn  chan struct{}
 	board *fastpay.Board    // used under the replica's lock
-	snap  *fastpay.Snapshot // nil until the chain was seen
+	snap  *fastpay.Snapshot // nil until the first turn
 	seen  time.Time         // when this process first saw snap's block
 }
 
-// pin is a block to move to.
+// pendingBlock is a finalized block that the planner has not moved to yet.
 type pendingBlock struct {
 	block  fastpay.Block
-	step   tx76.Progress // since the block before the first of the pins put together
-	forget bool          // step is not complete
+	step   tx76.Progress // the combined changes since the current snapshot
+	forget bool          // step overflowed, so the snapshot must be discarded
 	seen   time.Time
 }
 
-// New returns a Planner without promises that has not seen the chain.
+// New returns a Planner that has no promises and no pinned block. See also [Planner.Err].
 func New(cfg Config) *Planner {
 	p := &Planner{cfg: cfg, exits: exitReader(cfg), turn: make(chan struct{}, 1), pinned: make(chan struct{})}
 	cfg.Replica.Read(func(b *fastpay.Board) { p.board = b })
 	return p
 }
 
-// ledger decides on a committee's payments, under the replica's lock.
+// ledger returns a committee's ledger. Use it only under the replica's lock.
 func (p *Planner) ledger(c *fastpay.Committee) *fastpay.Ledger { return fastpay.NewLedger(p.board, c) }
 
-// Record notes promises of an earlier run. The error is the replica's store's.
+// Record restores the promises of an earlier run. An error comes from the replica's store.
 func (p *Planner) Record(promises []*fastpay.Promise) error {
 	return p.cfg.Replica.Update(func(*fastpay.Board) {
 		for _, promise := range promises {
@@ -71,16 +70,15 @@ func (p *Planner) Record(promises []*fastpay.Promise) error {
 	})
 }
 
-// Pin moves to a finalized block, if it is newer. touched are the accounts that logs of
-// the blocks between name; policiesChanged says whether one of these logs changed who
-// may be paid; seen is when this process first saw the block. It never
-// waits: a turn that goes on ends at its own block.
+// Pin moves the planner to a finalized block, if it is newer. touched lists the accounts that logs of the intervening
+// blocks name, policiesChanged reports whether any of those logs changed a transfer policy, and seen is when this
+// process first saw the block. Pin never blocks: a turn in progress keeps its own block.
 func (p *Planner) Pin(block fastpay.Block, touched []common.Address, policiesChanged bool, seen time.Time) {
 	p.Follow(block, tx76.Progress{Touched: touched, PoliciesChanged: policiesChanged}, seen)
 }
 
-// Follow is [Planner.Pin] for who knows what the blocks between did to the accounts, which
-// then need not be read again.
+// Follow is like [Planner.Pin] for a caller that knows how the intervening blocks changed the accounts, which then need
+// not be read again.
 func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -97,7 +95,7 @@ func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time
 	p.firstPin.Do(func() { close(p.pinned) })
 }
 
-// move goes to the newest pinned block. The caller holds the turn.
+// advance moves to the newest pinned block. The caller holds the turn.
 func (p *Planner) advance() {
 	p.mu.Lock()
 	next := p.next
@@ -136,14 +134,14 @@ func (p *Planner) forgetBelow(lane common.Hash, nonce uint64) {
 	}
 }
 
-// Turn is the right to plan and to promise, one after another: a lane has one writer.
-// It is not safe for concurrent use.
+// Turn is the planner's exclusive lock. Its holder may plan and promise payments, which gives each lane a single
+// writer. It is not safe for concurrent use.
 type Turn struct {
 	planner   *Planner
 	committee *fastpay.Committee
 }
 
-// Take waits until the chain was seen, and for the turn. The caller releases it.
+// Take waits until a block is pinned, and then acquires the turn. The caller must release it.
 func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 	select {
 	case <-p.pinned:
@@ -162,18 +160,18 @@ func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 // Release ends the turn.
 func (t *Turn) Release() { <-t.planner.turn }
 
-// Committee is the one in office at the pinned block.
+// Committee returns the committee that is active at the pinned block.
 func (t *Turn) Committee() *fastpay.Committee { return t.committee }
 
-// Funds is what an account holds and may spend in an asset at a finalized block.
+// Funds describes an account's money in one asset at a finalized block.
 type Funds struct {
 	fastpay.Funds
 	Nonce uint64 // of the account's lane on the chain
 	Block fastpay.Block
 }
 
-// Funds returns what an account holds and may spend in an asset at the pinned block. The
-// evidence held here decides what counts beside the balance.
+// Funds returns an account's funds in an asset at the pinned block. Pending credits and debits come from the replica's
+// evidence.
 func (t *Turn) Funds(ctx context.Context, owner, asset common.Address) (Funds, error) {
 	lane := fastpay.Lane{ChainID: t.committee.ChainID(), Asset: asset, Sender: owner}
 	funds, until := Funds{Block: t.planner.snap.Block()}, t.leastExpiry(t.now())
@@ -182,16 +180,16 @@ func (t *Turn) Funds(ctx context.Context, owner, asset common.Address) (Funds, e
 		if _, need := errors.AsType[*fastpay.NeedError](err); need {
 			return err
 		}
-		account, _ := t.planner.snap.Account(lane.ID()) // the plan has read it
+		account, _ := t.planner.snap.Account(lane.ID()) // planning has read it
 		funds.Funds, funds.Nonce = plan.Funds, account.Nonce
-		return nil // what keeps a payment from being made does not change the funds
+		return nil // the funds are valid even if no payment can be made now
 	})
 	t.deductReserve(lane, &funds.Funds)
 	return funds, err
 }
 
-// Decide applies the validators' own rules to what is known here: a refusal that can be
-// foreseen is told before anything is sent. The promise is not recorded.
+// Decide applies the validators' rules to the local evidence, so that a foreseeable refusal is reported before anything
+// is sent. It does not record the promise.
 func (t *Turn) Decide(ctx context.Context, tx *fastpay.Tx) (promise *fastpay.Promise, err error) {
 	now := t.now()
 	err = t.withState(ctx, func(l *fastpay.Ledger) (err error) {
@@ -207,13 +205,13 @@ func (t *Turn) Decide(ctx context.Context, tx *fastpay.Tx) (promise *fastpay.Pro
 	return promise, nil
 }
 
-// Record notes a promise, on which the next ones can stand. Nobody is told of its payment
-// before [replica.Replica.Commit] has made it durable. The error is the replica's store's.
+// Record stores a promise, so that later payments can follow it. Its payment is not published until
+// [replica.Replica.Commit] has persisted it. An error comes from the replica's store.
 func (t *Turn) Record(promise *fastpay.Promise) error {
 	return t.planner.cfg.Replica.Draft(t.ledger(), promise)
 }
 
-// Block is the pinned one.
+// Block returns the pinned block.
 func (t *Turn) Block() fastpay.Block { return t.planner.snap.Block() }
 
 func (t *Turn) ledger() *fastpay.Ledger { return t.planner.ledger(t.committee) }

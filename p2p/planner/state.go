@@ -11,13 +11,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Chain reads what a decision needs at the peer's own node, at a block that its hash
-// pins. Its methods are called one after another.
+// Chain reads the state that decisions need from the peer's own chain node, at the block with the given number and
+// hash. Its methods are never called concurrently. In a vault network it must also implement [ExitReader].
 type Chain interface {
-	// AccountAt reads a lane: the balance, the next nonce, and what used the one
-	// before, nil at nonce 0.
+	// AccountAt reads a lane's balance, its next nonce, and the outcome of the previous nonce, which is nil at nonce 0.
 	AccountAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address, nonceKey uint256.Int) (balance uint256.Int, nonce uint64, last *tx76.Outcome, err error)
-	// RefusalAt returns why the token forbids a transfer, nil if it does not.
+	// RefusalAt returns why the token or the payee forbids a transfer, or nil if it is allowed.
 	RefusalAt(ctx context.Context, number uint64, hash common.Hash, token, from, to common.Address) (refusal, err error)
 }
 
@@ -53,8 +52,8 @@ func (p *Planner) Err() error {
 	return missing.err
 }
 
-// withState runs a decision under the replica's lock, reading what its snapshot lacks
-// at the node, until it is decided.
+// withState runs decide under the replica's lock. Whenever the snapshot lacks state, it reads that from the node and
+// runs decide again.
 func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error) error {
 	for read := 0; ; {
 		var err error
@@ -63,7 +62,7 @@ func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error
 		if !errors.As(err, &need) {
 			return err
 		}
-		// A snapshot that cannot hold a decision would be filled for ever.
+		// A decision that needs more than a snapshot can hold would loop forever.
 		if read += max(len(need.Lanes), len(need.Transfers)); read > fastpay.MaxSnapshot {
 			return fmt.Errorf("%w: more than %d lanes would have to be read: wait until incoming payments are executed", fastpay.TemporaryUnavailable, fastpay.MaxSnapshot)
 		}
@@ -73,7 +72,7 @@ func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error
 	}
 }
 
-// fill reads what a decision needs at the pinned block.
+// fill reads the missing state at the pinned block into the snapshot.
 func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
 	p := t.planner
 	at := p.snap.Block()

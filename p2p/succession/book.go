@@ -20,12 +20,12 @@ import (
 
 var logger = log.Logger("allegro/succession")
 
-// ErrStore means that a succession could not be made durable.
+// ErrStore means that a succession could not be persisted.
 var ErrStore = errors.New("the committee succession could not be stored")
 
-// Book is what a peer knows of the committees that follow those of its network file. Safe for concurrent use.
+// Book holds a peer's knowledge of committee changes. Safe for concurrent use.
 type Book struct {
-	file  *netfile.File // which follows the rules
+	file  *netfile.File // includes the committees that are added to rules
 	rules *fastpay.Rules
 	save  func(*fastpay.Succession) error
 
@@ -34,49 +34,49 @@ type Book struct {
 	mu            sync.Mutex
 	wantProposals bool // this peer's operator approves proposals
 
-	// What follows is of the successor of the last committee.
-	proposals  []*fastpay.Proposal                  // the newest of each member, and what somebody stands by
-	approvals  []fastpay.Approval                   // what operators stand by, as this peer has read in the chain
-	kept       []common.Hash                        // what this peer's own operator approves
+	// The remaining fields concern the successor of the last committee.
+	proposals  []*fastpay.Proposal                  // the newest of each validator, and all approved ones
+	approvals  []fastpay.Approval                   // as this peer has read them from the chain
+	kept       []common.Hash                        // proposals that must not be dropped: see Keep
 	votes      map[common.Hash]map[int]fastpay.Word // by proposal and signer index
-	chosen     *fastpay.Proposal                    // what this peer has read in the chain, if it is a member
-	reported   map[int]choice                       // what other members have read
-	eagerPolls int                                  // how often others are asked at once, since a proposal is lacking
+	chosen     *fastpay.Proposal                    // as read from the chain; only validators do that
+	reported   map[int]choice                       // the choices that other validators report, by signer index
+	eagerPolls int                                  // remaining immediate polls for a missing proposal
 }
 
-// eagerness is how often others are asked at once for a proposal that somebody has named: a few seconds.
+// maxEagerPolls is the number of immediate polls for a missing proposal. They take a few seconds.
 const maxEagerPolls = 40
 
-// choice is the proposal that stands, as a member says.
+// choice is the chosen proposal, as one validator reports it.
 type choice struct {
 	proposal common.Hash
 	start    uint64
 }
 
-// New returns the book of a peer with the rules of its network, which it extends, and the file that follows them.
-// save makes a succession durable before anybody relies on it.
+// New returns a peer's book. It adds new committees to rules, and file must be the result of [netfile.File.Following]
+// for those rules. save must persist a succession; it is called before the succession takes effect.
 func New(file *netfile.File, rules *fastpay.Rules, save func(*fastpay.Succession) error) *Book {
 	b := &Book{rules: rules, save: save, file: file}
 	b.reset()
 	return b
 }
 
-// begin forgets what was about the successor that is in office now.
+// reset clears the state of the previous election.
 func (b *Book) reset() {
 	b.proposals, b.approvals, b.kept, b.votes = nil, nil, nil, make(map[common.Hash]map[int]fastpay.Word)
 	b.chosen, b.reported = nil, make(map[int]choice)
 }
 
-// Network is the network file, with all committees that have followed.
+// Network returns the network file, including all committees that have succeeded its own.
 func (b *Book) Network() *netfile.File { return b.file }
 
-// Rules are the network's, which have all committees that have followed.
+// Rules returns the network's rules, including all committees that have succeeded those in the file.
 func (b *Book) Rules() *fastpay.Rules { return b.rules }
 
-// Changed is closed when the book knows more, or when others may.
+// Changed returns a channel that is closed when the book changes, or when it needs other peers to be polled.
 func (b *Book) Changed() <-chan struct{} { return b.changed.Next() }
 
-// Last is the committee whose successor the book is about.
+// Last returns the newest committee, whose successor the book tracks.
 func (b *Book) Last() *fastpay.Committee {
 	committees := b.rules.Committees()
 	return committees[len(committees)-1]
@@ -88,7 +88,7 @@ func (b *Book) Successors(req p2p.SuccessionRequest) (resp p2p.SuccessionRespons
 	defer b.mu.Unlock()
 	last := b.Last()
 	if req.Committee != last.ID() {
-		found := false // if not, the requester knows a later one, or is of another network
+		found := false // stays false if the requester knows a later committee or is on another network
 		for _, s := range b.rules.Successions() {
 			if found = found || s.Proposal().Predecessor() == req.Committee; found {
 				resp.Successions = append(resp.Successions, s.Encode())
@@ -110,14 +110,14 @@ func (b *Book) Successors(req p2p.SuccessionRequest) (resp p2p.SuccessionRespons
 	return resp
 }
 
-// wordsLocked returns what members have said of a proposal, by signer.
+// votesLocked returns the succession votes for a proposal, ordered by signer index.
 func (b *Book) votesLocked(proposal common.Hash) []fastpay.Word {
 	votes := slices.Collect(maps.Values(b.votes[proposal]))
 	slices.SortFunc(votes, func(x, y fastpay.Word) int { return cmp.Compare(x.Signer, y.Signer) })
 	return votes
 }
 
-// Request is what to ask another peer now.
+// Request returns the request to send to another peer now.
 func (b *Book) Request() p2p.SuccessionRequest {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -129,8 +129,8 @@ func (b *Book) Request() p2p.SuccessionRequest {
 	return req
 }
 
-// Take verifies a peer's answer to a request and takes in what is new. member is the vote key that the peer has
-// proved, nil if none. The error is that of a peer that says what no honest one does, or the disk's.
+// Take verifies a peer's response to a request and stores the new information. member is the vote key that the peer has
+// proved, or nil. An error means that the peer sent something that no honest peer would, unless it wraps [ErrStore].
 func (b *Book) Take(req p2p.SuccessionRequest, resp p2p.SuccessionResponse, member ed25519.PublicKey) error {
 	if req.Committee == b.Last().ID() {
 		for _, raw := range resp.Successions {
@@ -147,7 +147,7 @@ func (b *Book) Take(req p2p.SuccessionRequest, resp p2p.SuccessionResponse, memb
 	defer b.mu.Unlock()
 	last := b.Last()
 	if req.Committee != last.ID() {
-		return nil // what else it says is of the past
+		return nil // the rest of the response concerns an earlier committee
 	}
 	for _, raw := range resp.Proposals {
 		if err := b.proposeLocked(raw); err != nil {
@@ -165,7 +165,7 @@ func (b *Book) Take(req p2p.SuccessionRequest, resp p2p.SuccessionResponse, memb
 	return nil
 }
 
-// toldLocked notes what a member has read.
+// reportLocked records the choice that a validator reports.
 func (b *Book) reportLocked(signer int, c choice) {
 	if c.proposal == (common.Hash{}) {
 		delete(b.reported, signer)
@@ -175,8 +175,8 @@ func (b *Book) reportLocked(signer int, c choice) {
 	b.updateStartLocked()
 }
 
-// relieveLocked tells the rules when the successor takes office: by what this peer has read in the chain itself,
-// else as soon as members say that cannot all be dishonest.
+// updateStartLocked sets the successor's start time in the rules. It uses this peer's own reading of the chain if there
+// is one, and otherwise the reports of validators that have too much weight to all be dishonest.
 func (b *Book) updateStartLocked() {
 	last := b.Last()
 	if b.chosen != nil {
@@ -193,7 +193,7 @@ func (b *Book) updateStartLocked() {
 				weight += last.Weight(signer)
 			}
 		}
-		if 3*weight >= last.Total() { // dishonest members weigh less than a third
+		if 3*weight >= last.Total() { // dishonest validators have less than a third of the weight
 			at = c.start
 			break
 		}
@@ -208,14 +208,14 @@ func (b *Book) setSuccessorStart(c *fastpay.Committee, at uint64) {
 	}
 }
 
-// WantProposals has other peers tell what is proposed: this peer's operator approves it.
+// WantProposals makes the book request proposals from other peers, so that this peer's operator can approve one.
 func (b *Book) WantProposals() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.wantProposals = true
 }
 
-// Propose takes in a proposal of this peer's own.
+// Propose verifies and stores one of this peer's own proposals.
 func (b *Book) Propose(raw []byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -230,8 +230,7 @@ func (b *Book) proposeLocked(raw []byte) error {
 	if slices.ContainsFunc(b.proposals, func(known *fastpay.Proposal) bool { return known.Hash() == p.Hash() }) {
 		return nil
 	}
-	// One of each member is enough, so that nobody can flood peers; but what an operator stands by may be chosen
-	// any time.
+	// Keeping one proposal per validator prevents flooding. Approved proposals stay, because they may still be chosen.
 	b.proposals = slices.DeleteFunc(b.proposals, func(old *fastpay.Proposal) bool {
 		approved := slices.ContainsFunc(b.approvals, func(a fastpay.Approval) bool { return a.Proposal == old.Hash() })
 		return old.Proposer() == p.Proposer() && !approved && !slices.Contains(b.kept, old.Hash())
@@ -242,14 +241,14 @@ func (b *Book) proposeLocked(raw []byte) error {
 	return nil
 }
 
-// Approved notes what operators stand by.
+// Approved records the operators' current approvals.
 func (b *Book) Approved(approvals []fastpay.Approval) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.approvals = approvals
 }
 
-// ApprovedBy returns the accounts that stand by a proposal.
+// ApprovedBy returns the accounts that currently approve a proposal.
 func (b *Book) ApprovedBy(proposal common.Hash) map[common.Address]bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -262,8 +261,8 @@ func (b *Book) ApprovedBy(proposal common.Hash) map[common.Address]bool {
 	return by
 }
 
-// Keep takes in a proposal that some operator stands by, or is about to: it may be chosen whatever its proposer
-// proposes next.
+// Keep stores a proposal that an operator approves or is about to approve. It stays even if its proposer makes a newer
+// proposal, because it may still be chosen.
 func (b *Book) Keep(raw []byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -275,14 +274,15 @@ func (b *Book) Keep(raw []byte) error {
 	return b.proposeLocked(raw)
 }
 
-// Proposals returns what is proposed, the oldest first.
+// Proposals returns the known proposals, the oldest first.
 func (b *Book) Proposals() []*fastpay.Proposal {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.proposals)
 }
 
-// Proposal returns a proposal by its hash. If it is not known it returns nil, and others are asked for it at once.
+// Proposal returns the proposal with the given hash. If it is unknown, Proposal returns nil and triggers immediate
+// polls of other peers.
 func (b *Book) Proposal(hash common.Hash) *fastpay.Proposal {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -298,14 +298,14 @@ func (b *Book) Proposal(hash common.Hash) *fastpay.Proposal {
 	return nil
 }
 
-// Eager reports whether others are to be asked at once.
+// Eager reports whether other peers should be polled immediately.
 func (b *Book) Eager() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.eagerPolls > 0
 }
 
-// Await returns a proposal once a peer has told it.
+// Await waits until a proposal has been received from a peer, and returns it.
 func (b *Book) Await(ctx context.Context, hash common.Hash) (*fastpay.Proposal, error) {
 	for {
 		changed := b.Changed()
@@ -320,33 +320,33 @@ func (b *Book) Await(ctx context.Context, hash common.Hash) (*fastpay.Proposal, 
 	}
 }
 
-// Chosen returns the proposal that stands, nil if there is none or this peer does not know which.
+// Chosen returns the currently chosen proposal, or nil if there is none or this peer does not know it.
 func (b *Book) Chosen() *fastpay.Proposal {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.chosen
 }
 
-// Choose notes what a member of the last committee has read in the chain: the proposal that stands, or nil.
+// Choose records the chosen proposal, or nil, as this validator has read it from the chain.
 func (b *Book) Choose(p *fastpay.Proposal) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if p != nil && p.Predecessor() != b.Last().ID() {
-		return // it is in office already
+		return // the proposed committee is already active
 	}
 	b.chosen = p
 	b.updateStartLocked()
 }
 
-// Say takes in this member's word for the committee that has taken office.
+// Say adds this validator's succession vote for the committee that has become active.
 func (b *Book) Say(proposal common.Hash, w fastpay.Word) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.addVoteLocked(proposal, w)
 }
 
-// wordLocked takes in a member's word, if it is for the proposal that this member has read itself: others are given
-// the succession once it has its quorum.
+// addVoteLocked adds a succession vote if it is for the proposal that this validator has read from the chain. Other
+// peers need no single votes: they receive the succession once it has a quorum.
 func (b *Book) addVoteLocked(hash common.Hash, w fastpay.Word) error {
 	if b.chosen == nil || b.chosen.Hash() != hash {
 		return nil
@@ -368,7 +368,7 @@ func (b *Book) addVoteLocked(hash common.Hash, w fastpay.Word) error {
 	return nil
 }
 
-// succeed makes the committee known that has followed the last one.
+// succeed persists a succession and adds its committee to the rules.
 func (b *Book) succeed(s *fastpay.Succession) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -377,7 +377,7 @@ func (b *Book) succeed(s *fastpay.Succession) error {
 
 func (b *Book) succeedLocked(s *fastpay.Succession) error {
 	if s.Proposal().Predecessor() != b.Last().ID() {
-		return nil // somebody else was faster
+		return nil // it was added concurrently
 	}
 	if err := b.save(s); err != nil {
 		return fmt.Errorf("%w: %w", ErrStore, err)

@@ -1,4 +1,4 @@
-// Package succession knows which committees have followed those of the network file. Peers tell each other:
-// what is proposed, which proposal the operators have chosen, and, once its office has begun, the signatures of a
-// quorum of the committee before, which prove it to everybody. The rules are in docs/spec.md, section 4.8.
+// Package succession tracks the committees that succeed those in the network file. Peers exchange proposals, the
+// proposal that the operators have chosen and, once the new epoch has started, the signatures of a quorum of the
+// previous committee, which prove the change to any peer. The rules are in docs/spec.md, section 4.8.
 package succession

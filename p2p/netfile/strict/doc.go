@@ -1,7 +1,6 @@
-// Package strict reads TOML into a struct and explains every mistake: the line, the
-// key, what it takes, and for a key that does not exist the nearest one that does.
-// It knows no file of its own: the network file and a peer's config are read by it, and
-// [Text] is where every other file of text begins.
+// Package strict decodes TOML into a struct and gives precise errors: the line, the key, the expected type and, for an
+// unknown key, the most similar known one. It is used for both the network file and a peer's configuration. [Text]
+// normalizes the encoding of these and of all other text files that users edit.
 package strict
 
 import (
@@ -11,8 +10,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// Decode reads TOML into the struct that v points to, see [Text]. Every key must be one of
-// its fields. The error names the line.
+// Decode decodes TOML into the struct that v points to, after applying [Text]. Every key must match a field. The error
+// names the line.
 func Decode(data []byte, v any) error {
 	data, err := Text(data)
 	if err != nil {
@@ -26,8 +25,8 @@ func Decode(data []byte, v any) error {
 	return nil
 }
 
-// UnknownKey is the error about a key that the struct v points to does not have. It
-// names the nearest one in dotted form, as it is written outside of a file.
+// UnknownKey returns the error for a key that the struct v points to does not have. It suggests the most similar key in
+// dotted form, as written on a command line.
 func UnknownKey(v any, path []string) error {
 	return unknownKey(reflect.TypeOf(v).Elem(), path, true)
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// Reason is what an error of the TOML decoder says is wrong with a text, without the place.
+// Reason returns the message of a TOML decoding error without its position.
 func Reason(text []byte, err error) error {
 	var bad *toml.DecodeError
 	if !errors.As(err, &bad) {
 		return err
 	}
 	reason := strings.TrimPrefix(bad.Error(), "toml: ")
-	// The decoder names a character beyond ASCII by its first byte.
+	// The decoder reports only the first byte of a non-ASCII character.
 	row, column := bad.Position()
 	lines := bytes.Split(text, []byte("\n"))
 	if row > len(lines) || column > len(lines[row-1]) {
@@ -35,8 +35,7 @@ func Reason(text []byte, err error) error {
 	return errors.New(strings.Replace(reason, fmt.Sprintf("%U %q", rest[0], rest[0]), name, 1))
 }
 
-// explain turns an error of the TOML decoder into a sentence about a file whose
-// keys are the fields of root.
+// explain rewrites a TOML decoding error for a file whose keys are the fields of root.
 func explain(root reflect.Type, text []byte, err error) error {
 	var unknown *toml.StrictMissingError
 	if errors.As(err, &unknown) && len(unknown.Errors) > 0 {
@@ -61,14 +60,13 @@ func explain(root reflect.Type, text []byte, err error) error {
 	}
 }
 
-// hasText reports whether values of type t, or of a list of t, say themselves
-// what is wrong with their text.
+// parsesText reports whether t, or its element type, parses its own text and so produces its own error messages.
 func parsesText(t reflect.Type) bool {
 	text := reflect.TypeFor[encoding.TextUnmarshaler]()
 	return reflect.PointerTo(t).Implements(text) || t.Kind() == reflect.Slice && parsesText(t.Elem())
 }
 
-// wants says what a key of type t takes.
+// expected describes the TOML value that a key of type t requires.
 func expected(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:

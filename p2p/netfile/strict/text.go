@@ -8,8 +8,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Text returns a file that people write as UTF-8 without a byte-order mark, whether their
-// editor saved it with one or as UTF-16.
+// Text converts the content of a text file to UTF-8 without a byte-order mark. It accepts UTF-8 with or without one,
+// and UTF-16 with one.
 func Text(data []byte) ([]byte, error) {
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	if err != nil {

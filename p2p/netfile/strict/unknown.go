@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// unknownKey is the error about a key that the format of root does not have. It
-// names the nearest key that exists, else all keys of the table. dotted: with its
-// table, also if that is the one that path names.
+// unknownKey returns the error for a key that root does not have. It suggests the most similar key, or else lists all
+// keys of the table. If dotted is set, the suggestion always includes its table.
 func unknownKey(root reflect.Type, path []string, dotted bool) error {
 	table, at := root, 0
 	for ; at < len(path)-1; at++ {
@@ -28,17 +27,17 @@ func unknownKey(root reflect.Type, path []string, dotted bool) error {
 	return fmt.Errorf("key %s is unknown: the valid keys are %s", key, strings.Join(names(table), ", "))
 }
 
-// slips is how many edits a word of some length may differ from what was meant.
+// maxEdits returns the largest edit distance at which a word of the given length counts as a typo.
 func maxEdits(length int) int { return length/3 + 1 }
 
-// nearest returns the key that is most like name and its table; place is the table
-// that name stands in. "" if none is alike.
+// nearest returns the key that is most similar to name and its table, or "" if none is similar. parent is the table in
+// which name was found.
 func nearest(root reflect.Type, name, parent string) (bestTable, best string) {
 	bestCost := maxEdits(len(name)) + 1
 	walk(root, "", func(table, key string) {
 		cost := distance(strings.ToLower(name), key)
 		if table != parent {
-			cost++ // a slip of the fingers is likelier than one of the place
+			cost++ // a typo is more likely than the wrong table
 		}
 		if cost < bestCost {
 			bestTable, best, bestCost = table, key, cost
@@ -47,8 +46,7 @@ func nearest(root reflect.Type, name, parent string) (bestTable, best string) {
 	return bestTable, best
 }
 
-// Nearest returns that of some names which name was probably meant to be; "" if none
-// is alike.
+// Nearest returns the element of names that is most similar to name, or "" if none is similar.
 func Nearest(name string, names []string) string {
 	best, bestCost := "", maxEdits(len(name))+1
 	for _, n := range names {
@@ -59,7 +57,7 @@ func Nearest(name string, names []string) string {
 	return best
 }
 
-// walk calls visit for every key of the format, with the table it stands in.
+// walk calls visit for every key of the format, with its table.
 func walk(t reflect.Type, table string, visit func(table, key string)) {
 	for i := range t.NumField() {
 		key := KeyOf(t.Field(i))
@@ -83,8 +81,7 @@ func typeOf(root reflect.Type, path []string) (reflect.Type, bool) {
 	return t, len(path) > 0
 }
 
-// fieldOf returns the type of a table's key, whatever its case: the decoder
-// takes all of them.
+// fieldOf returns the type of a table's key. Like the decoder, it ignores case.
 func fieldOf(table reflect.Type, name string) (reflect.Type, bool) {
 	if table.Kind() != reflect.Struct {
 		return nil, false
@@ -97,7 +94,7 @@ func fieldOf(table reflect.Type, name string) (reflect.Type, bool) {
 	return nil, false
 }
 
-// element is the type of a list's elements, else t itself.
+// element returns the element type of a slice, and otherwise t itself.
 func element(t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Slice {
 		return t.Elem()
@@ -105,7 +102,7 @@ func element(t reflect.Type) reflect.Type {
 	return t
 }
 
-// names returns the keys of a table in the order of the format.
+// names returns the keys of a table in declaration order.
 func names(table reflect.Type) []string {
 	var keys []string
 	for i := range table.NumField() {
@@ -114,13 +111,13 @@ func names(table reflect.Type) []string {
 	return keys
 }
 
-// KeyOf is the TOML key of a field.
+// KeyOf returns the TOML key of a field.
 func KeyOf(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("toml"), ",")
 	return name
 }
 
-// distance is the number of single-character edits between two keys.
+// distance returns the Levenshtein distance between two keys.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
