@@ -19,7 +19,7 @@ func requireSubmits(t *testing.T, b *Board, what string, tx *Tx, want ...*Tx) {
 }
 
 // tellBalance answers the Board's question about a payer's balance, which it must have asked.
-func (w *watcher) tellBalance(t *testing.T, tx *Tx, balance uint64) {
+func (w *watcher) answerBalance(t *testing.T, tx *Tx, balance uint64) {
 	t.Helper()
 	asked := slices.ContainsFunc(w.Questions(10), func(q LaneQuestion) bool { return q.Lane == tx.Lane() && q.Balance })
 	equal(t, "the balance is asked for", asked, true)
@@ -88,7 +88,7 @@ func TestExecutedPaymentCannotBlockItsLane(t *testing.T) {
 			if c.needsBalance {
 				requireSubmits(t, w.Board, name+", before the balance is read", tx)
 				w.follow(1)
-				w.tellBalance(t, tx, 9)
+				w.answerBalance(t, tx, 9)
 			}
 			requireSubmits(t, w.Board, name, tx, tx)
 		}
@@ -104,7 +104,7 @@ func TestEvictedParentCannotBlockAPayment(t *testing.T) {
 		tx := n.pay(t, 0, 3, 5, citing(n.pay(t, 1, 0, 1)))
 		noError(t, w.AddQC(n.qc(t, tx)))
 		requireSubmits(t, w.Board, "before the balance is read", tx)
-		w.tellBalance(t, tx, balance)
+		w.answerBalance(t, tx, balance)
 		if covered {
 			requireSubmits(t, w.Board, "covered", tx, tx)
 		} else {
@@ -124,7 +124,7 @@ func TestUncoveredPaymentDoesNotBlockItsPredecessor(t *testing.T) {
 	noError(t, w.AddQC(n.qc(t, first)))
 	noError(t, w.AddQC(n.qc(t, second)))
 	requireSubmits(t, w.Board, "before the balance is read", second)
-	w.tellBalance(t, first, 5)
+	w.answerBalance(t, first, 5)
 	requireSubmits(t, w.Board, "uncovered", second)
 	requireSubmits(t, w.Board, "covered", first, first)
 }
@@ -132,28 +132,28 @@ func TestUncoveredPaymentDoesNotBlockItsPredecessor(t *testing.T) {
 // After acceptance a payer reveals a cited credit whose own closure the payee cannot complete.
 func TestVaultPayeeNeedsOnlyTheCreditsThatPay(t *testing.T) {
 	p := newPayee(t)
-	credit := p.n.pay(t, 0, 1, 8, free, at(3, id(1)))
-	tx := p.n.pay(t, 1, 2, 5, free, citing(credit))
-	p.hear(tx)
-	p.relies("before the balance is read", tx)
+	credit := p.n.pay(t, 0, 1, 8, noMaxFee, at(3, id(1)))
+	tx := p.n.pay(t, 1, 2, 5, noMaxFee, citing(credit))
+	p.receive(tx)
+	p.requireClosure("before the balance is read", tx)
 	p.answer(tx, 0, 5, false)
-	p.relies("with an unknown credit", tx, tx)
-	p.hear(credit)
-	p.relies("with an incomplete credit", tx, tx)
+	p.requireClosure("with an unknown credit", tx, tx)
+	p.receive(credit)
+	p.requireClosure("with an incomplete credit", tx, tx)
 }
 
 // A payer executes more of its own payments than a payee searches, and leaves out the credit that the first one cites.
 func TestVaultPayeeKeepsACreditCitedFarBelow(t *testing.T) {
 	p := newPayee(t)
-	credit := p.n.pay(t, 1, 0, 8, free)
-	lane := certifiedLane(p.Board, p.n, p.n.pay(t, 0, 1, 1, free, citing(credit)), MaxExecutedBelow+1)
-	tx := p.n.pay(t, 0, 2, 8, free, on(lane[len(lane)-1]))
-	p.hear(credit)
-	p.hear(tx)
+	credit := p.n.pay(t, 1, 0, 8, noMaxFee)
+	lane := certifiedLane(p.Board, p.n, p.n.pay(t, 0, 1, 1, noMaxFee, citing(credit)), MaxExecutedBelow+1)
+	tx := p.n.pay(t, 0, 2, 8, noMaxFee, on(lane[len(lane)-1]))
+	p.receive(credit)
+	p.receive(tx)
 	p.block(1, lane...)
 	p.answer(tx, tx.Seq(), 0, false)
 	p.answer(credit, 0, 8, false)
-	p.relies("after the block", tx, credit, tx)
+	p.requireClosure("after the block", tx, credit, tx)
 }
 
 // With one dishonest validator a payer can keep a predecessor from getting a QC, and fill its slot with refused payments.

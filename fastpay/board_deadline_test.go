@@ -133,11 +133,11 @@ func TestVaultPaymentExpiresWithItsPredecessor(t *testing.T) {
 	for _, order := range []string{"predecessor first", "predecessor last"} {
 		t.Run(order, func(t *testing.T) {
 			p := newPayee(t)
-			first := p.n.pay(t, 0, 1, 1, free, until(1_150))
-			tx := p.n.pay(t, 0, 1, 1, free, on(first))
-			p.hear(tx)
+			first := p.n.pay(t, 0, 1, 1, noMaxFee, until(1_150))
+			tx := p.n.pay(t, 0, 1, 1, noMaxFee, on(first))
+			p.receive(tx)
 			if order == "predecessor first" {
-				p.hear(first)
+				p.receive(first)
 			}
 			p.block(50)
 			equal(t, "stage before the lane is read", p.Stage(tx.ID()), StageCertified)
@@ -145,7 +145,7 @@ func TestVaultPaymentExpiresWithItsPredecessor(t *testing.T) {
 			p.answer(tx, 0, 10, false)
 			if order == "predecessor last" {
 				version = p.Version()
-				p.hear(first)
+				p.receive(first)
 			}
 			equal(t, "stage", p.Stage(tx.ID()), StageExpired)
 			changed, _ := p.Since(version, 10)
@@ -157,13 +157,13 @@ func TestVaultPaymentExpiresWithItsPredecessor(t *testing.T) {
 
 			// A restart of the lane depends on neither payment.
 			p.block(tx.env.ValidBefore - p.Latest().Time)
-			restart := p.n.pay(t, 0, 1, 1, free, reopen(0, p.Latest().Time), until(p.Latest().Time+100))
-			next := p.n.pay(t, 0, 1, 1, free, on(restart), until(p.Latest().Time+100))
-			p.hear(restart)
-			p.hear(next)
+			restart := p.n.pay(t, 0, 1, 1, noMaxFee, reopen(0, p.Latest().Time), until(p.Latest().Time+100))
+			next := p.n.pay(t, 0, 1, 1, noMaxFee, on(restart), until(p.Latest().Time+100))
+			p.receive(restart)
+			p.receive(next)
 			p.answer(next, 0, 10, false)
 			equal(t, "stage after a restart", p.Stage(next.ID()), StageCertified)
-			p.relies("after a restart", next, restart, next)
+			p.requireClosure("after a restart", next, restart, next)
 		})
 	}
 }

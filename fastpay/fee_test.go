@@ -70,7 +70,7 @@ func TestFeeIsSignedAsASecondCall(t *testing.T) {
 }
 
 func TestFeeCannotBeChangedAfterSigning(t *testing.T) {
-	for n, kind := range map[*network]change{newNetwork4(t): func(*Envelope) {}, newVaultNetwork(t): free} {
+	for n, kind := range map[*network]change{newNetwork4(t): func(*Envelope) {}, newVaultNetwork(t): noMaxFee} {
 		n.charging(t, feesOf(2, 3))
 		tx := n.pay(t, 0, 1, 50, kind, paying(5))
 		for _, fee := range []uint64{0, 4, 6} {
@@ -102,14 +102,14 @@ func TestFeeThatTheChainCannotCollectIsInvalid(t *testing.T) {
 	ordinary, v1, v2 := newNetwork4(t), newVaultNetwork(t), newVaultNetwork(t).charging(t, Fees{})
 	_, err := ordinary.SignTx(ordinary.envelope(0, 1, 5, paying(1)), payer(0))
 	refused(t, err, InvalidFormat, "cannot carry a fee")
-	_, err = v1.SignTx(v1.envelope(0, 1, 5, free, paying(1)), payer(0))
+	_, err = v1.SignTx(v1.envelope(0, 1, 5, noMaxFee, paying(1)), payer(0))
 	refused(t, err, InvalidFormat, "cannot carry a fee")
-	v2.pay(t, 0, 1, 5, free, paying(1))
+	v2.pay(t, 0, 1, 5, noMaxFee, paying(1))
 	for name, f := range map[string]change{
 		"sum of 129 bits": func(e *Envelope) { e.Amount.SetAllOne().Rsh(&e.Amount, 128) },
 		"sum that wraps":  func(e *Envelope) { e.Fee.SetAllOne() },
 	} {
-		if _, err = v2.SignTx(v2.envelope(0, 1, 5, free, paying(1), f), payer(0)); !errors.Is(err, InvalidFormat) {
+		if _, err = v2.SignTx(v2.envelope(0, 1, 5, noMaxFee, paying(1), f), payer(0)); !errors.Is(err, InvalidFormat) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -129,9 +129,9 @@ func TestRequiredFee(t *testing.T) {
 	})
 	t.Run("vault", func(t *testing.T) {
 		s := newSceneOn(t, newVaultNetwork(t).charging(t, feesOf(2, 3)), 100, 10, 0)
-		s.accepts(s.pay(0, 1, 5, free, paying(2)))
-		s.refuses(s.pay(0, 2, 5, free, paying(4)), FeeTooLow, "requires 5")
-		s.refuses(s.pay(0, 1, 5, free, paying(4), func(e *Envelope) { e.Payout = true }), FeeTooLow, "requires 5")
+		s.accepts(s.pay(0, 1, 5, noMaxFee, paying(2)))
+		s.refuses(s.pay(0, 2, 5, noMaxFee, paying(4)), FeeTooLow, "requires 5")
+		s.refuses(s.pay(0, 1, 5, noMaxFee, paying(4), func(e *Envelope) { e.Payout = true }), FeeTooLow, "requires 5")
 	})
 }
 
@@ -268,7 +268,7 @@ func TestFeeVectors(t *testing.T) {
 
 	n = newVaultNetwork(t).charging(t, fees)
 	payout := func(e *Envelope) { e.Payout = true }
-	vault := vectorOfFees(t, n, n.pay(t, 0, 1, 50, free, paying(7_000)), n.pay(t, 1, 1, 9, free, payout, paying(13_000), citingIDs(2)), n.pay(t, 2, 0, 1, free, paying(0)))
+	vault := vectorOfFees(t, n, n.pay(t, 0, 1, 50, noMaxFee, paying(7_000)), n.pay(t, 1, 1, 9, noMaxFee, payout, paying(13_000), citingIDs(2)), n.pay(t, 2, 0, 1, noMaxFee, paying(0)))
 
 	have, err := json.MarshalIndent(map[string]feeVectors{"ordinary": ordinary, "vault": vault}, "", " ")
 	noError(t, err)

@@ -37,7 +37,7 @@ const (
 type history struct {
 	*network
 	historyConfig
-	manner
+	strategy
 	t       testing.TB
 	rng     *rand.Rand
 	chain   *model
@@ -57,37 +57,37 @@ type history struct {
 
 // manner is how the adversary goes about it in one history. Probabilities are in
 // percent.
-type manner struct {
-	focus   int // payments from one account
-	rivals  int // payments beside others instead of on top
-	stale   int // payments on what is certified in an older generation
-	reopens int // payments on an expired one that open a generation instead
-	greedy  int // payments that just enough members sign, of the largest amount
-	thrift  int // greedy payments of a small amount all the same
-	asks    int // members asked at once about a payment that is not greedy
-	tells   int // members that hear of a QC at once
-	hides   int // QCs of restarted lanes that nobody hears of
-	gossip  int // steps that tell somebody something
-	newest  int // news that are the newest QC and nothing else
-	blocks  int // steps that are blocks
-	settles int // certified payments in a block, at most
+type strategy struct {
+	focus    int // payments from one account
+	rivals   int // payments beside others instead of on top
+	stale    int // payments on what is certified in an older generation
+	reopens  int // payments on an expired one that open a generation instead
+	greedy   int // payments that just enough members sign, of the largest amount
+	frugal   int // greedy payments of a small amount all the same
+	asks     int // members asked at once about a payment that is not greedy
+	notifies int // members that hear of a QC at once
+	hides    int // QCs of restarted lanes that nobody hears of
+	gossip   int // steps that tell somebody something
+	newest   int // news that are the newest QC and nothing else
+	blocks   int // steps that are blocks
+	settles  int // certified payments in a block, at most
 }
 
-func anyManner(rng *rand.Rand) manner {
-	return manner{
-		focus:   anyOf(rng, 0, 50, 90),
-		rivals:  anyOf(rng, 5, 20, 40),
-		stale:   anyOf(rng, 0, 30),
-		reopens: anyOf(rng, 50, 90),
-		greedy:  anyOf(rng, 0, 50, 95),
-		thrift:  anyOf(rng, 30, 60, 90),
-		asks:    anyOf(rng, 50, 70, 95),
-		tells:   anyOf(rng, 0, 15, 40, 90),
-		hides:   anyOf(rng, 0, 60),
-		gossip:  anyOf(rng, 4, 20),
-		newest:  anyOf(rng, 0, 50, 100),
-		blocks:  anyOf(rng, 3, 8, 14),
-		settles: anyOf(rng, 0, 1, 3),
+func randomStrategy(rng *rand.Rand) strategy {
+	return strategy{
+		focus:    anyOf(rng, 0, 50, 90),
+		rivals:   anyOf(rng, 5, 20, 40),
+		stale:    anyOf(rng, 0, 30),
+		reopens:  anyOf(rng, 50, 90),
+		greedy:   anyOf(rng, 0, 50, 95),
+		frugal:   anyOf(rng, 30, 60, 90),
+		asks:     anyOf(rng, 50, 70, 95),
+		notifies: anyOf(rng, 0, 15, 40, 90),
+		hides:    anyOf(rng, 0, 60),
+		gossip:   anyOf(rng, 4, 20),
+		newest:   anyOf(rng, 0, 50, 100),
+		blocks:   anyOf(rng, 3, 8, 14),
+		settles:  anyOf(rng, 0, 1, 3),
 	}
 }
 
@@ -97,13 +97,13 @@ type historyMember struct {
 	signer   int
 	evidence []any  // *Tx, *QC, *Batch
 	durable  int    // how much of it is on disk for sure
-	heard    uint64 // newest block that its board knows, at times later than the one it decides at
+	synced   uint64 // newest block that its board knows, at times later than the one it decides at
 }
 
 // hear tells the member's board of final blocks up to a number.
-func (m *historyMember) hear(number uint64) {
-	for ; m.heard < number; m.heard++ {
-		s := &m.chain.states[m.heard+1]
+func (m *historyMember) syncTo(number uint64) {
+	for ; m.synced < number; m.synced++ {
+		s := &m.chain.states[m.synced+1]
 		m.board.ApplyChain(ChainView{Latest: s.block, Finalized: s.block, Outcomes: s.outcomes})
 	}
 }
@@ -139,7 +139,7 @@ func newHistory(t testing.TB, n *network, cfg historyConfig, seed uint64, seen *
 	}
 	m := newModel(n, epochStart+100, balances...)
 	h := &history{
-		network: n, historyConfig: cfg, manner: anyManner(rng), t: t, rng: rng, chain: m, watcher: newWatcher(m),
+		network: n, historyConfig: cfg, strategy: randomStrategy(rng), t: t, rng: rng, chain: m, watcher: newWatcher(m),
 		byID: make(map[ID]*Tx), votes: make(map[ID]map[int]bool), touched: make(map[Lane]bool), seen: seen,
 	}
 	for i := range n.c.Len() - cfg.byzantine {
@@ -168,7 +168,7 @@ func (h *history) run() error {
 			h.seen.events["expired"]++
 		}
 	}
-	return h.checkConvictions()
+	return h.checkEvidence()
 }
 
 func (h *history) step() error {
@@ -300,7 +300,7 @@ func (h *history) greedyAmount(e Envelope, members []*historyMember) (Envelope, 
 		return e, false
 	}
 	amount := sort.Search(30, func(i int) bool { return !sign(2 + i) }) + 1
-	if h.chance(h.thrift) {
+	if h.chance(h.frugal) {
 		amount = 1 + h.rng.IntN(min(amount, 4))
 	}
 	e.Amount.SetUint64(uint64(amount))
@@ -511,8 +511,8 @@ func (h *history) offer(tx *Tx, m *historyMember) error {
 	h.noteCertified(tx)
 	hidden := tx.env.Restart > 0 && h.chance(h.hides)
 	for _, m := range h.honest {
-		if !hidden && h.chance(h.tells) {
-			h.tell(m, h.anyQC(tx))
+		if !hidden && h.chance(h.notifies) {
+			h.send(m, h.anyQC(tx))
 		}
 	}
 	return h.check()
@@ -566,12 +566,12 @@ func (h *history) sameHeight() bool {
 }
 
 // tell gives a member a piece of evidence.
-func (h *history) tell(m *historyMember, evidence any) {
+func (h *history) send(m *historyMember, evidence any) {
 	m.evidence = append(m.evidence, evidence)
-	tellBoard(m.board, evidence)
+	addToBoard(m.board, evidence)
 }
 
-func tellBoard(b *Board, evidence any) {
+func addToBoard(b *Board, evidence any) {
 	switch e := evidence.(type) {
 	case *Tx:
 		_ = b.AddTx(e)
@@ -587,17 +587,17 @@ func (h *history) deliver(tx *Tx, m *historyMember) {
 	switch {
 	case tx == nil:
 	case h.latest != nil && h.chance(h.newest):
-		h.tell(m, h.anyQC(h.latest))
+		h.send(m, h.anyQC(h.latest))
 	case h.rng.IntN(3) == 0:
-		h.tell(m, tx)
+		h.send(m, tx)
 	case h.rng.IntN(3) == 0:
 		for _, s := range slices.Sorted(maps.Keys(h.votes[tx.ID()])) {
 			if h.rng.IntN(2) == 0 {
-				h.tell(m, h.batchOf(s, tx.ID()))
+				h.send(m, h.batchOf(s, tx.ID()))
 			}
 		}
 	case h.certified(tx):
-		h.tell(m, h.anyQC(tx))
+		h.send(m, h.anyQC(tx))
 	}
 }
 
@@ -758,7 +758,7 @@ func (h *history) revert() error {
 func (h *history) advance(m *historyMember) {
 	at := m.snap.Block().Number
 	if h.rng.IntN(2) == 0 {
-		m.hear(h.final)
+		m.syncTo(h.final)
 	}
 	if at < h.final {
 		m.pin(at + 1 + uint64(h.rng.IntN(int(h.final-at))))
@@ -774,9 +774,9 @@ func (h *history) restart(m *historyMember) error {
 	old, evidence := m.ledger, m.evidence[:m.durable]
 	m.board = NewBoard(h.Rules, roomyLimits())
 	m.ledger = NewLedger(m.board, h.c)
-	m.evidence, m.heard = nil, 0
+	m.evidence, m.synced = nil, 0
 	for _, e := range evidence {
-		h.tell(m, e)
+		h.send(m, e)
 	}
 	for _, tx := range h.txs {
 		if p, ok := old.Promised(tx.ID()); ok {
@@ -843,7 +843,7 @@ func (h *history) checkLane(live []*Tx) error {
 // checkFunds is I1 for an account at a block: what the chain has executed of
 // its certified payments and what it still would never exceeds what came in.
 func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) error {
-	if h.excused(lane, number, make(map[Lane]bool)) {
+	if h.exempt(lane, number, make(map[Lane]bool)) {
 		return nil
 	}
 	if h.foreign {
@@ -879,7 +879,7 @@ func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) erro
 // excused reports whether I1 does not speak of an account: money left it
 // outside the protocol, or something foreign took a slot of its lane, or it
 // relied on a payment of such an account that has not come.
-func (h *history) excused(lane Lane, number uint64, visited map[Lane]bool) bool {
+func (h *history) exempt(lane Lane, number uint64, visited map[Lane]bool) bool {
 	if h.touched[lane] {
 		return true
 	}
@@ -896,7 +896,7 @@ func (h *history) excused(lane Lane, number uint64, visited map[Lane]bool) bool 
 			continue
 		}
 		for _, id := range tx.env.Parents {
-			if p := h.byID[id]; p != nil && !came[id] && h.excused(p.Lane(), number, visited) {
+			if p := h.byID[id]; p != nil && !came[id] && h.exempt(p.Lane(), number, visited) {
 				return true
 			}
 		}
@@ -917,7 +917,7 @@ func (h *history) checkOrder(m *historyMember) error {
 		if qc, ok := e.(*QC); ok {
 			e = h.anyQC(qc.Tx())
 		}
-		tellBoard(twin.board, e)
+		addToBoard(twin.board, e)
 	}
 	for _, tx := range h.txs {
 		if p, ok := m.ledger.Promised(tx.ID()); ok {
@@ -971,7 +971,7 @@ func (h *history) checkNoRise(i int) error {
 	// avail is what may be spent counting no credit outside the given ones.
 	avail := func(p *party, only func(ID) bool) (rest int64, counted map[ID]bool, err error) {
 		rest, err = answer(p, func() (int64, error) {
-			e := newReckoning(h.watcher.Board, h.c, p.snap, h.without)
+			e := newRefEvaluation(h.watcher.Board, h.c, p.snap, h.without)
 			account, ok := e.account(next.Lane())
 			if !ok {
 				return 0, e.needs()
@@ -1017,7 +1017,7 @@ func (h *history) checkNoRise(i int) error {
 
 // checkConvictions is I10: by all the evidence there is, only members that vote
 // for everything and payers that equivocate are convicted.
-func (h *history) checkConvictions() error {
+func (h *history) checkEvidence() error {
 	for _, e := range h.watcher.Evidence() {
 		if signer, member := e.Signer(); member {
 			h.seen.events["members convicted"]++

@@ -45,13 +45,13 @@ func TestIndexesFollowRandomHistories(t *testing.T) {
 // an invariant.
 func TestHistoriesFindTheLossOfEachMissingRule(t *testing.T) {
 	t.Parallel()
-	patient := manner{focus: 100, asks: 70, greedy: 100, thrift: 80, gossip: 25, newest: 100, blocks: 3, settles: 1}
-	restarts := manner{focus: 95, rivals: 3, stale: 80, reopens: 60, greedy: 95, thrift: 60, asks: 90, tells: 90, hides: 100, gossip: 1, blocks: 25}
-	splits := manner{focus: 50, rivals: 40, greedy: 50, thrift: 60, asks: 70, tells: 15, gossip: 10, blocks: 8, settles: 3}
+	patient := strategy{focus: 100, asks: 70, greedy: 100, frugal: 80, gossip: 25, newest: 100, blocks: 3, settles: 1}
+	restarts := strategy{focus: 95, rivals: 3, stale: 80, reopens: 60, greedy: 95, frugal: 60, asks: 90, notifies: 90, hides: 100, gossip: 1, blocks: 25}
+	splits := strategy{focus: 50, rivals: 40, greedy: 50, frugal: 60, asks: 70, notifies: 15, gossip: 10, blocks: 8, settles: 3}
 	for _, c := range []struct {
 		name    string
 		without rule
-		manner  manner
+		manner  strategy
 	}{
 		{"9c predecessor not named", ruleLink, splits},
 		{"9d prefix not known in full", rulePrefix, patient},
@@ -66,7 +66,7 @@ func TestHistoriesFindTheLossOfEachMissingRule(t *testing.T) {
 			n := newNetwork(t, cfg.weights...)
 			for seed := range uint64(enough) {
 				h := newHistory(t, n, cfg, seed, newCoverage())
-				h.manner = c.manner
+				h.strategy = c.manner
 				if err := h.run(); errors.Is(err, errLoss) {
 					t.Logf("history %d: %v", seed, err)
 					return

@@ -36,13 +36,13 @@ func (l *reference) off(r rule) bool { return l.without&r != 0 }
 
 // decide applies section 4.2 to a payment that is not promised.
 func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
-	e := newReckoning(l.board, l.committee, snap, l.without)
+	e := newRefEvaluation(l.board, l.committee, snap, l.without)
 	if err := l.ledger.checkCommittee(tx, snap); err != nil {
 		return err
 	}
 	account, ok := e.account(tx.Lane())
 	if !ok {
-		return e.anticipate(tx)
+		return e.collectNeeds(tx)
 	}
 	if tx.env.Seq < account.Nonce {
 		return refuse(NonceSeqTooLow, "seq %d is already used on the chain: the lane's nonce is %d at block %d", tx.env.Seq, account.Nonce, snap.block.Number)
@@ -62,7 +62,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 		return err
 	}
 	// Only now: what the rules above refuse must not cost the node a call.
-	if err := e.anticipate(tx); err != nil {
+	if err := e.collectNeeds(tx); err != nil {
 		return err
 	}
 	if err := e.checkFunds(tx, prefix, account, now); err != nil {
@@ -75,7 +75,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 }
 
 // checkFee is rule 8.
-func (e *reckoning) checkFee(tx *Tx, fees Fees) error {
+func (e *refEvaluation) checkFee(tx *Tx, fees Fees) error {
 	required := fees.Base.Uint64() + fees.Surcharge.Uint64()
 	if tx.env.Fee.Uint64() < required && !tx.env.Payout && (tx.env.Seq > 0 || e.committee.LaneKind() == VaultLane) {
 		payee, ok := e.account(Lane{tx.env.ChainID, tx.env.Asset, tx.env.Recipient})
@@ -278,7 +278,7 @@ func (l *reference) checkTimes(tx *Tx, v *refView, prefix []*Tx, snap *Snapshot,
 }
 
 // reckoning computes what an account may spend at one block (section 4.3).
-type reckoning struct {
+type refEvaluation struct {
 	board     *Board
 	committee *Committee
 	snap      *Snapshot
@@ -297,8 +297,8 @@ type credit struct {
 	depth  int    // longest chain of pending credits that ends here
 }
 
-func newReckoning(b *Board, c *Committee, snap *Snapshot, without rule) *reckoning {
-	return &reckoning{
+func newRefEvaluation(b *Board, c *Committee, snap *Snapshot, without rule) *refEvaluation {
+	return &refEvaluation{
 		board: b, committee: c, snap: snap, without: without,
 		memo:      make(map[ID]*credit),
 		needLanes: make(map[common.Hash]Lane),
@@ -306,7 +306,7 @@ func newReckoning(b *Board, c *Committee, snap *Snapshot, without rule) *reckoni
 }
 
 // account reads a lane from the snapshot, or notes that it is needed.
-func (e *reckoning) account(l Lane) (Account, bool) {
+func (e *refEvaluation) account(l Lane) (Account, bool) {
 	id := l.ID()
 	a, ok := e.snap.Account(id)
 	if !ok {
@@ -316,7 +316,7 @@ func (e *reckoning) account(l Lane) (Account, bool) {
 }
 
 // needs returns what was missing, or nil.
-func (e *reckoning) needs() error {
+func (e *refEvaluation) needs() error {
 	if len(e.needLanes) == 0 && e.needTransfers == nil {
 		return nil
 	}
@@ -330,7 +330,7 @@ func (e *reckoning) needs() error {
 // anticipate reports everything at once that the snapshot surely lacks for a
 // payment: its lane, the lanes of the parents that are known, the policy. What
 // lies further back shows when those are read.
-func (e *reckoning) anticipate(tx *Tx) error {
+func (e *refEvaluation) collectNeeds(tx *Tx) error {
 	e.account(tx.Lane())
 	for _, id := range tx.env.Parents {
 		if rec, ok := e.board.records[id]; ok {
@@ -343,7 +343,7 @@ func (e *reckoning) anticipate(tx *Tx) error {
 
 // checkFunds is rule 7 and the part of rule 6 that concerns credits: avail
 // covers the amount.
-func (e *reckoning) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64) error {
+func (e *refEvaluation) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64) error {
 	counted, rest := e.balance(append(prefix[:len(prefix):len(prefix)], tx), account)
 	if err := e.needs(); err != nil {
 		return err
@@ -368,7 +368,7 @@ func (e *reckoning) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64
 }
 
 // checkParent refuses a payment that cites what cannot fund it, or cannot yet.
-func (e *reckoning) checkParent(tx *Tx, c *credit, id ID) error {
+func (e *refEvaluation) checkParent(tx *Tx, c *credit, id ID) error {
 	if c.state == creditUnknown {
 		return refuse(MissingParentQC, "parent %s: its QC is not known here", short(id))
 	}
@@ -384,7 +384,7 @@ func (e *reckoning) checkParent(tx *Tx, c *credit, id ID) error {
 
 // balance computes balance − debits + credits over payments of one account: the
 // pending positions of its lane, and the credits that any of them cites.
-func (e *reckoning) balance(debits []*Tx, account Account) (counted []*credit, rest *big.Int) {
+func (e *refEvaluation) balance(debits []*Tx, account Account) (counted []*credit, rest *big.Int) {
 	rest = account.Balance.ToBig()
 	seen := make(map[ID]bool)
 	for _, d := range debits {
@@ -410,7 +410,7 @@ func (e *reckoning) balance(debits []*Tx, account Account) (counted []*credit, r
 }
 
 // credit evaluates a cited payment. Payments cite by hash, so there is no cycle.
-func (e *reckoning) credit(id ID) *credit {
+func (e *refEvaluation) credit(id ID) *credit {
 	if c, ok := e.memo[id]; ok {
 		return c
 	}
@@ -420,7 +420,7 @@ func (e *reckoning) credit(id ID) *credit {
 	return c
 }
 
-func (e *reckoning) evaluate(c *credit, id ID) creditState {
+func (e *refEvaluation) evaluate(c *credit, id ID) creditState {
 	rec, ok := e.board.records[id]
 	if !ok {
 		return creditUnknown
@@ -467,7 +467,7 @@ func (e *reckoning) evaluate(c *credit, id ID) creditState {
 // pendingPath follows prev from a payment down to the lane's nonce. It returns
 // the payments from the bottom up, and whether the lowest one stands on exactly
 // what the chain has there, on the lane's genesis, or on a restart.
-func (e *reckoning) pendingPath(rec *record, account Account) (path []*Tx, linked bool) {
+func (e *refEvaluation) pendingPath(rec *record, account Account) (path []*Tx, linked bool) {
 	lane := rec.lane
 	for at := rec; ; {
 		path = append(path, at.tx)
@@ -491,7 +491,7 @@ func (e *reckoning) pendingPath(rec *record, account Account) (path []*Tx, linke
 
 // policy reads from the snapshot whether the token lets the sender pay the
 // recipient, or notes that it is needed.
-func (e *reckoning) policy(tx *Tx) (refusal error, known bool) {
+func (e *refEvaluation) policy(tx *Tx) (refusal error, known bool) {
 	transfers := []Transfer{{tx.env.Asset, tx.env.Sender, tx.env.Recipient}}
 	if sponsor := e.committee.FeeRecipient(tx.Lane()); sponsor != (common.Address{}) && !tx.env.Fee.IsZero() {
 		transfers = append(transfers, Transfer{tx.env.Asset, tx.env.Sender, sponsor})
@@ -510,7 +510,7 @@ func (e *reckoning) policy(tx *Tx) (refusal error, known bool) {
 }
 
 // checkPolicy is the last part of rule 7.
-func (e *reckoning) checkPolicy(tx *Tx) error {
+func (e *refEvaluation) checkPolicy(tx *Tx) error {
 	refusal, known := e.policy(tx)
 	if !known {
 		return e.needs()

@@ -203,8 +203,8 @@ func TestProposalRefusals(t *testing.T) {
 			return 0
 		},
 		"have the same sponsor":                  func(_ *electorate, _ **Committee, s []Seat) int { s[1].Sponsor = s[0].Sponsor; return 0 },
-		"its epoch is 3, after 1 comes 2":        func(_ *electorate, n **Committee, _ []Seat) int { *n = with(*n, 3, (*n).Start()); return 0 },
-		"must start after the current committee": func(_ *electorate, n **Committee, _ []Seat) int { *n = with(*n, 2, epochStart); return 0 },
+		"its epoch is 3, after 1 comes 2":        func(_ *electorate, n **Committee, _ []Seat) int { *n = withEpoch(*n, 3, (*n).Start()); return 0 },
+		"must start after the current committee": func(_ *electorate, n **Committee, _ []Seat) int { *n = withEpoch(*n, 2, epochStart); return 0 },
 		"it describes 4 of 3 members":            func(e *electorate, n **Committee, _ []Seat) int { *n, _ = e.draft(50_000, []int{0, 1, 2}); return 0 },
 		"names the gas that payments have anyway": func(_ *electorate, n **Committee, _ []Seat) int {
 			same := **n
@@ -235,7 +235,7 @@ func TestProposalRefusals(t *testing.T) {
 }
 
 // with is a committee with another epoch and start.
-func with(c *Committee, epoch, start uint64) *Committee {
+func withEpoch(c *Committee, epoch, start uint64) *Committee {
 	next, err := NewCommittee(c.ChainID(), epoch, start, c.End(), c.LaneKind(), c.body.Members)
 	if err != nil {
 		panic(err)
@@ -244,7 +244,7 @@ func with(c *Committee, epoch, start uint64) *Committee {
 }
 
 // words are what some members say of a proposal.
-func (e *electorate) words(p *Proposal, by ...int) (out []Word) {
+func (e *electorate) votes(p *Proposal, by ...int) (out []Word) {
 	for _, i := range by {
 		digest := SuccessionDigest(e.c.ID(), p.Hash())
 		out = append(out, Word{uint64(i), ed25519.Sign(e.keys[i], digest[:])})
@@ -256,10 +256,10 @@ func (e *electorate) words(p *Proposal, by ...int) (out []Word) {
 func TestSuccessionNeedsAQuorumOfItsPredecessor(t *testing.T) {
 	e := newElectorate(t)
 	p := e.propose(50_000, []int{0, 1, 2}, 0)
-	if e.c.NewSuccession(p, e.words(p, 0, 1)) != nil {
+	if e.c.NewSuccession(p, e.votes(p, 0, 1)) != nil {
 		t.Error("two of four make a succession")
 	}
-	s := e.c.NewSuccession(p, e.words(p, 0, 2, 3))
+	s := e.c.NewSuccession(p, e.votes(p, 0, 2, 3))
 	got, err := e.c.ParseSuccession(s.Encode())
 	noError(t, err)
 	equal(t, "committee", got.Proposal().Committee().ID(), p.Committee().ID())
@@ -268,12 +268,12 @@ func TestSuccessionNeedsAQuorumOfItsPredecessor(t *testing.T) {
 	equal(t, "proposal", again.Hash(), p.Hash())
 	other := e.propose(50_001, []int{0, 1, 2}, 0)
 	for want, words := range map[string][]Word{
-		"weighs 2 of 4":           e.words(p, 0, 1),
-		"do not ascend":           append(e.words(p, 2, 1), e.words(p, 0)...),
-		"at 1":                    e.words(p, 0, 0, 1),
-		"of member 2 does not":    append(e.words(p, 0, 1), e.words(other, 2)...),
-		"signer 4 is not in":      append(e.words(p, 0, 1), Word{4, make([]byte, ed25519.SignatureSize)}),
-		"a signature has 3 bytes": append(e.words(p, 0, 1), Word{2, []byte{1, 2, 3}}),
+		"weighs 2 of 4":           e.votes(p, 0, 1),
+		"do not ascend":           append(e.votes(p, 2, 1), e.votes(p, 0)...),
+		"at 1":                    e.votes(p, 0, 0, 1),
+		"of member 2 does not":    append(e.votes(p, 0, 1), e.votes(other, 2)...),
+		"signer 4 is not in":      append(e.votes(p, 0, 1), Word{4, make([]byte, ed25519.SignatureSize)}),
+		"a signature has 3 bytes": append(e.votes(p, 0, 1), Word{2, []byte{1, 2, 3}}),
 	} {
 		_, err := e.c.ParseSuccession(encode(&successionBody{p.content, words}))
 		refused(t, err, InvalidFormat, want)

@@ -45,7 +45,7 @@ func (p payee) answer(tx *Tx, nonce, balance uint64, exiting bool) {
 	p.NoteHolding(tx.Lane(), tx76.Holding{Nonce: nonce, Balance: *uint256.NewInt(balance), Exiting: exiting}, p.Finalized())
 }
 
-func (p payee) hear(tx *Tx) {
+func (p payee) receive(tx *Tx) {
 	p.t.Helper()
 	noError(p.t, p.AddTx(tx))
 	for _, votes := range p.n.ballots(p.t, tx.ID()) {
@@ -54,7 +54,7 @@ func (p payee) hear(tx *Tx) {
 }
 
 // relies checks the closure that the payee may rely on; none if it has to wait.
-func (p payee) relies(what string, tx *Tx, want ...*Tx) {
+func (p payee) requireClosure(what string, tx *Tx, want ...*Tx) {
 	p.t.Helper()
 	order, complete, unread := p.CoveredClosure(tx.ID(), 10)
 	if !complete || unread {
@@ -67,21 +67,21 @@ func (p payee) relies(what string, tx *Tx, want ...*Tx) {
 
 func TestCoverLeadsToAnUncitedCredit(t *testing.T) {
 	p := newPayee(t)
-	credit := p.n.pay(t, 0, 1, 8, free)
-	first := p.n.pay(t, 1, 3, 1, free, citing(credit))
-	second := p.n.pay(t, 1, 3, 1, free, on(first))
-	tx := p.n.pay(t, 1, 2, 11, free, on(second))
+	credit := p.n.pay(t, 0, 1, 8, noMaxFee)
+	first := p.n.pay(t, 1, 3, 1, noMaxFee, citing(credit))
+	second := p.n.pay(t, 1, 3, 1, noMaxFee, on(first))
+	tx := p.n.pay(t, 1, 2, 11, noMaxFee, on(second))
 	p.block(1, first, second)
-	p.hear(tx)
+	p.receive(tx)
 	p.answer(tx, 2, 3, false)
 	for _, next := range []*Tx{second, first, credit} {
-		p.relies("while money is missing", tx)
+		p.requireClosure("while money is missing", tx)
 		equal(t, "what is asked for", slices.Equal(p.Lack(tx.ID()).IDs, []ID{next.ID()}), true)
-		p.hear(next)
+		p.receive(next)
 	}
-	p.relies("before the credit's payer is read", tx)
+	p.requireClosure("before the credit's payer is read", tx)
 	p.answer(credit, 0, 8, false)
-	p.relies("at last", tx, credit, tx)
+	p.requireClosure("at last", tx, credit, tx)
 	equal(t, "nothing lacks", p.Lack(tx.ID()).None(), true)
 }
 
@@ -97,19 +97,19 @@ func TestCoverReadsABalanceAgainOnlyWhenItMayNotDo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPayee(t)
-			first := p.n.pay(t, 1, 2, 3, free)
-			unheard := p.n.pay(t, 1, 3, 3, free, on(first))
-			tx := p.n.pay(t, 1, 2, 4, free, on(unheard), until(1_200+c.seconds))
-			p.hear(first)
+			first := p.n.pay(t, 1, 2, 3, noMaxFee)
+			unheard := p.n.pay(t, 1, 3, 3, noMaxFee, on(first))
+			tx := p.n.pay(t, 1, 2, 4, noMaxFee, on(unheard), until(1_200+c.seconds))
+			p.receive(first)
 			p.answer(first, 0, c.balance, c.exiting)
-			p.relies("the first", first, first)
+			p.requireClosure("the first", first, first)
 			p.block(c.seconds, first, unheard)
-			p.hear(tx)
+			p.receive(tx)
 			if c.again {
-				p.relies("before the node has answered", tx)
+				p.requireClosure("before the node has answered", tx)
 				p.answer(tx, 2, 4, false)
 			}
-			p.relies("the next", tx, tx)
+			p.requireClosure("the next", tx, tx)
 			equal(t, "questions", len(p.Questions(10)), 0)
 		})
 	}
@@ -117,13 +117,13 @@ func TestCoverReadsABalanceAgainOnlyWhenItMayNotDo(t *testing.T) {
 
 func TestCoverCountsNoPayout(t *testing.T) {
 	p := newPayee(t)
-	payout := p.n.pay(t, 0, 1, 8, free, func(e *Envelope) { e.Payout = true })
-	tx := p.n.pay(t, 1, 2, 8, free, citing(payout))
-	p.hear(payout)
-	p.hear(tx)
+	payout := p.n.pay(t, 0, 1, 8, noMaxFee, func(e *Envelope) { e.Payout = true })
+	tx := p.n.pay(t, 1, 2, 8, noMaxFee, citing(payout))
+	p.receive(payout)
+	p.receive(tx)
 	p.answer(payout, 0, 8, false)
 	p.answer(tx, 0, 7, false)
-	p.relies("with money that has left", tx)
+	p.requireClosure("with money that has left", tx)
 }
 
 // Of 5 and a credit of 8, 6 are spent in a block that is not final. The credit counts, and once.
@@ -131,11 +131,11 @@ func TestCoverCountsWhatArrivedSinceTheReading(t *testing.T) {
 	for amount, covered := range map[uint64]bool{7: true, 8: false} {
 		p := newPayee(t)
 		p.lags = true
-		credit := p.n.pay(t, 0, 1, 8, free)
-		first := p.n.pay(t, 1, 3, 6, free, citing(credit))
-		tx := p.n.pay(t, 1, 2, amount, free, on(first), citing(credit))
+		credit := p.n.pay(t, 0, 1, 8, noMaxFee)
+		first := p.n.pay(t, 1, 3, 6, noMaxFee, citing(credit))
+		tx := p.n.pay(t, 1, 2, amount, noMaxFee, on(first), citing(credit))
 		for _, heard := range []*Tx{credit, first, tx} {
-			p.hear(heard)
+			p.receive(heard)
 		}
 		p.answer(tx, 0, 5, false)
 		p.block(1, credit, first)

@@ -8,17 +8,17 @@ func TestCoverCountsTheFeeOfAnUnheardPayment(t *testing.T) {
 		n := newVaultNetwork(t).charging(t, feesOf(2, 0))
 		p := payee{Board: n.newBoard(nil), t: t, n: n}
 		p.block(1_100)
-		first := n.pay(t, 1, 2, 3, free, paying(2))
-		unheard := n.pay(t, 1, 3, 3, free, paying(2), on(first))
-		tx := n.pay(t, 1, 2, 4, free, paying(2), on(unheard))
-		p.hear(first)
+		first := n.pay(t, 1, 2, 3, noMaxFee, paying(2))
+		unheard := n.pay(t, 1, 3, 3, noMaxFee, paying(2), on(first))
+		tx := n.pay(t, 1, 2, 4, noMaxFee, paying(2), on(unheard))
+		p.receive(first)
 		p.answer(first, 0, balance, false)
 		p.block(1, first, unheard)
-		p.hear(tx)
+		p.receive(tx)
 		if enough {
-			p.relies("the balance covers three amounts and fees", tx, tx)
+			p.requireClosure("the balance covers three amounts and fees", tx, tx)
 		} else {
-			p.relies("the balance is one unit short", tx)
+			p.requireClosure("the balance is one unit short", tx)
 		}
 	}
 }
@@ -29,9 +29,9 @@ func TestLogKeepsTheVaultFee(t *testing.T) {
 	p := payee{Board: n.newBoard(nil), t: t, n: n}
 	p.KeepLog()
 	p.block(1_100)
-	loser := n.pay(t, 1, 2, 3, free, paying(2))
-	p.hear(loser)
-	p.block(1, n.pay(t, 1, 3, 3, free, paying(7)))
+	loser := n.pay(t, 1, 2, 3, noMaxFee, paying(2))
+	p.receive(loser)
+	p.block(1, n.pay(t, 1, 3, 3, noMaxFee, paying(7)))
 
 	restored := n.newBoard(nil)
 	noError(t, restored.Restore(p.TakeLog(nil), new(Restored)))

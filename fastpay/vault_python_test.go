@@ -31,7 +31,7 @@ func TestVaultVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 		t.Run(field, func(t *testing.T) {
 			var tree map[string]any
 			noError(t, json.Unmarshal(text, &tree))
-			if !spoil(tree, field) && !spoil(tree["batch"], field) && !spoil(tree["change"], field) {
+			if !corrupt(tree, field) && !corrupt(tree["batch"], field) && !corrupt(tree["change"], field) {
 				t.Fatalf("no field %q in the vectors", field)
 			}
 			spoilt, err := json.Marshal(tree)

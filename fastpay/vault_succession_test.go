@@ -33,7 +33,7 @@ func (n *network) vaultProposal(t testing.TB, vault common.Address, sponsors int
 }
 
 // vaultWords are those of a quorum for a proposal.
-func (n *network) vaultWords(t testing.TB, p *Proposal) (out []Word) {
+func (n *network) vaultVotes(t testing.TB, p *Proposal) (out []Word) {
 	t.Helper()
 	for i, key := range n.keys[n.c.ID()][:3] {
 		voter, err := VaultKey(key)
@@ -54,7 +54,7 @@ type vaultChangeVector struct {
 
 func vectorOfVaultChange(t testing.TB, n *network) vaultChangeVector {
 	p := n.vaultProposal(t, theVault, 50)
-	s, err := n.c.ParseSuccession(n.c.NewSuccession(p, n.vaultWords(t, p)).Encode())
+	s, err := n.c.ParseSuccession(n.c.NewSuccession(p, n.vaultVotes(t, p)).Encode())
 	noError(t, err)
 	return vaultChangeVector{vectorOfCommittee(p.Committee()), p.Hash(), s.Encode()}
 }
@@ -64,7 +64,7 @@ func TestVaultSuccessionRefusals(t *testing.T) {
 	n := newVaultNetwork(t)
 	p, reseated, elsewhere := n.vaultProposal(t, theVault, 50), n.vaultProposal(t, theVault, 60), n.vaultProposal(t, common.Address{7}, 50)
 	equal(t, "what the contract knows of a committee with other seats", reseated.Committee().ID(), p.Committee().ID())
-	good, foreign := n.vaultWords(t, p), n.vaultWords(t, elsewhere)
+	good, foreign := n.vaultVotes(t, p), n.vaultVotes(t, elsewhere)
 	ending := func(forVault []byte) []Word {
 		return []Word{good[0], good[1], {2, slices.Concat(good[2].Signature[:64], forVault)}}
 	}

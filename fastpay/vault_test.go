@@ -38,7 +38,7 @@ func newVaultNetwork(t testing.TB) *network {
 }
 
 // free is for a payment in a vault, where who settles names the fee.
-func free(e *Envelope) { e.MaxFee.Clear() }
+func noMaxFee(e *Envelope) { e.MaxFee.Clear() }
 
 // ballots returns each member's vote for payments.
 func (n *network) ballots(t testing.TB, ids ...ID) []*Batch {
@@ -55,7 +55,7 @@ func (n *network) ballots(t testing.TB, ids ...ID) []*Batch {
 // What goes over the wire of a vault network reads as it was written, and proves what it says.
 func TestVaultVotesAndQC(t *testing.T) {
 	n := newVaultNetwork(t)
-	tx := n.pay(t, 0, 1, 50, free, func(e *Envelope) { e.Payout = true })
+	tx := n.pay(t, 0, 1, 50, noMaxFee, func(e *Envelope) { e.Payout = true })
 	again, err := n.ParseTx(tx.Encode())
 	noError(t, err)
 	equal(t, "tx id", again.ID(), tx.ID())
@@ -85,7 +85,7 @@ func TestVaultVotesAndQC(t *testing.T) {
 // Each field that the contract acts on is in the id, and so are the contract and the chain.
 func TestVaultBindsEveryField(t *testing.T) {
 	n := newVaultNetwork(t)
-	base := n.envelope(0, 1, 50, free)
+	base := n.envelope(0, 1, 50, noMaxFee)
 	seen := map[ID]string{n.c.TxID(&base): "nothing"}
 	for name, f := range map[string]change{
 		"asset": func(e *Envelope) { e.Asset = eur }, "sender": func(e *Envelope) { e.Sender = account(5) }, "seq": func(e *Envelope) { e.Seq = 1 },
@@ -93,7 +93,7 @@ func TestVaultBindsEveryField(t *testing.T) {
 		"payout": func(e *Envelope) { e.Payout = true }, "valid_before": until(7), "prev": func(e *Envelope) { e.Prev[0]++ }, "restart": func(e *Envelope) { e.Restart = 5 },
 		"parents": citingIDs(2), "note": noted(3), "committee": func(e *Envelope) { e.CommitteeID[0]++ }, "chain": func(e *Envelope) { e.ChainID++ },
 	} {
-		e := n.envelope(0, 1, 50, free, f)
+		e := n.envelope(0, 1, 50, noMaxFee, f)
 		id := n.c.TxID(&e)
 		if other, double := seen[id]; double {
 			t.Errorf("another %s and another %s have one id", name, other)
@@ -111,7 +111,7 @@ func TestVaultBindsEveryField(t *testing.T) {
 func TestVaultRefusals(t *testing.T) {
 	n := newVaultNetwork(t)
 	for name, f := range map[string]change{
-		"a fee of the payer's": func(e *Envelope) { e.MaxFee = *uint256.NewInt(maxFee) }, "the vault as payee": func(e *Envelope) { free(e); e.Recipient = theVault },
+		"a fee of the payer's": func(e *Envelope) { e.MaxFee = *uint256.NewInt(maxFee) }, "the vault as payee": func(e *Envelope) { noMaxFee(e); e.Recipient = theVault },
 	} {
 		if _, err := n.SignTx(n.envelope(0, 1, 5, f), payer(0)); Classify(err).Code != InvalidFormat {
 			t.Errorf("%s: %v", name, err)
@@ -144,8 +144,8 @@ func TestVaultRefusals(t *testing.T) {
 func TestVaultWantsAQuorumForEachPayment(t *testing.T) {
 	n := newVaultNetwork(t)
 	b := NewBoard(n.Rules, DefaultBoardLimits())
-	first := n.pay(t, 0, 1, 5, free)
-	second := n.pay(t, 0, 1, 5, free, on(first))
+	first := n.pay(t, 0, 1, 5, noMaxFee)
+	second := n.pay(t, 0, 1, 5, noMaxFee, on(first))
 	noError(t, b.AddTx(first))
 	noError(t, b.AddTx(second))
 	equal(t, "a member signs for what nobody voted for", b.MayCosign(n.c, 3, first.ID()), false)
@@ -184,7 +184,7 @@ func TestVaultMoneyThatLeaves(t *testing.T) {
 	for _, pair := range [][2]int{{0, 1}, {1, 3}, {2, 3}} {
 		snap.SetPolicy(Transfer{usd, account(pair[0]), account(pair[1])}, nil)
 	}
-	out := n.pay(t, 0, 1, 10, free, func(e *Envelope) { e.Payout = true })
+	out := n.pay(t, 0, 1, 10, noMaxFee, func(e *Envelope) { e.Payout = true })
 	noError(t, b.AddTx(out))
 	for _, ballot := range n.ballots(t, out.ID()) {
 		noError(t, b.AddBatch(ballot))
@@ -193,8 +193,8 @@ func TestVaultMoneyThatLeaves(t *testing.T) {
 		_, err := ledger.Decide(tx, snap, snap.Block().Time)
 		return Classify(err).Code
 	}
-	equal(t, "on money that leaves", decide(n.pay(t, 1, 3, 5, free, citing(out))), InvalidParentQC)
-	equal(t, "of who leaves", decide(n.pay(t, 2, 3, 5, free)), InsufficientFunds)
+	equal(t, "on money that leaves", decide(n.pay(t, 1, 3, 5, noMaxFee, citing(out))), InvalidParentQC)
+	equal(t, "of who leaves", decide(n.pay(t, 2, 3, 5, noMaxFee)), InsufficientFunds)
 	plan, err := ledger.Plan(Lane{testChainID, usd, account(2)}, snap, nil)
 	equal(t, "plan of who leaves", Classify(err).Code, InsufficientFunds)
 	equal(t, "spendable", plan.Funds.Spendable.Sign(), 0)
@@ -256,8 +256,8 @@ func makeVaultVectors(t testing.TB) vaultVectors {
 	v := vaultVectors{Vault: theVault, Committee: vectorOfCommittee(n.c), Body: n.c.VaultBody(), Seed: keys[0].Seed(), Successor: VaultSuccessorDigest(n.c.ID(), n.c.ID())}
 	voter := n.c.Member(0).NodeKey
 	v.Voter = voter[:]
-	first := n.pay(t, 0, 1, 50, free)
-	second := n.pay(t, 0, 1, 7, free, on(first), citingIDs(3), noted(7), func(e *Envelope) { e.Payout = true })
+	first := n.pay(t, 0, 1, 50, noMaxFee)
+	second := n.pay(t, 0, 1, 7, noMaxFee, on(first), citingIDs(3), noted(7), func(e *Envelope) { e.Payout = true })
 	v.List = n.c.ListDigest([]ID{first.ID(), second.ID()})
 	for _, tx := range []*Tx{first, second} {
 		e := tx.Envelope()

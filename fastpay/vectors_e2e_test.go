@@ -36,7 +36,7 @@ func TestVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 		t.Run(field, func(t *testing.T) {
 			var tree map[string]any
 			noError(t, json.Unmarshal(text, &tree))
-			if !spoil(tree, field) {
+			if !corrupt(tree, field) {
 				t.Fatalf("no field %q in the vectors", field)
 			}
 			spoilt, err := json.Marshal(tree)
@@ -51,26 +51,26 @@ func TestVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 }
 
 // spoil changes the last value of the first field of that name.
-func spoil(value any, field string) bool {
+func corrupt(value any, field string) bool {
 	switch v := value.(type) {
 	case map[string]any:
 		if old, ok := v[field]; ok {
-			v[field] = spoilt(old)
+			v[field] = corrupted(old)
 			return true
 		}
 		for _, name := range []string{"committees", "lanes", "payments", "batches", "head", "hello", "qc", "change", "gas_change"} {
-			if part, ok := v[name]; ok && spoil(part, field) {
+			if part, ok := v[name]; ok && corrupt(part, field) {
 				return true
 			}
 		}
 	case []any:
-		return spoil(v[len(v)-1], field)
+		return corrupt(v[len(v)-1], field)
 	}
 	return false
 }
 
 // spoilt is another value of the same type.
-func spoilt(value any) any {
+func corrupted(value any) any {
 	switch v := value.(type) {
 	case string:
 		last := v[len(v)-1]
@@ -78,9 +78,9 @@ func spoilt(value any) any {
 	case float64:
 		return v + 1
 	case []any:
-		return append(v[:len(v)-1:len(v)-1], spoilt(v[len(v)-1]))
+		return append(v[:len(v)-1:len(v)-1], corrupted(v[len(v)-1]))
 	case map[string]any: // gas
-		v["limit"] = spoilt(v["limit"])
+		v["limit"] = corrupted(v["limit"])
 		return v
 	default:
 		panic(fmt.Sprintf("cannot spoil a %T", value))

@@ -8,15 +8,15 @@ import (
 )
 
 // shelf is the memory of a peer of a test.
-type shelf map[ID]*Tx
+type txStore map[ID]*Tx
 
-func (s shelf) Tx(id ID) (*Tx, bool) { tx, ok := s[id]; return tx, ok }
+func (s txStore) Tx(id ID) (*Tx, bool) { tx, ok := s[id]; return tx, ok }
 
 // What a peer holds is not verified again, and nothing else passes for it.
 func TestVerifierVerifiesOnce(t *testing.T) {
 	n := newNetwork4(t)
 	tx := n.pay(t, 0, 1, 5)
-	v := NewVerifier(n.Rules, shelf{tx.ID(): tx})
+	v := NewVerifier(n.Rules, txStore{tx.ID(): tx})
 	same, err := v.ParseTx(tx.Encode())
 	noError(t, err)
 	equal(t, "the payment that is held", same, tx)

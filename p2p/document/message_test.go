@@ -27,7 +27,7 @@ type gossipWorld struct {
 // neighbours is a node that knows dave's peer and nobody else.
 type neighbours struct{ Node }
 
-const davesPeer, anothersPeer = p2p.PeerID("dave's"), p2p.PeerID("another's")
+const davesPeer, otherPeer = p2p.PeerID("dave's"), p2p.PeerID("another's")
 
 func (neighbours) Peers() []p2p.PeerInfo { return []p2p.PeerInfo{{ID: davesPeer, Name: "dave"}} }
 
@@ -138,7 +138,7 @@ func TestMessages(t *testing.T) {
 		})
 	}
 	problem := fmt.Errorf("%w: no list", fastpay.InvalidFormat)
-	doc := w.describer.Messages(true).Of(&p2p.Heard{From: anothersPeer, Own: true, Kind: "tx", Data: []byte("junk"), Verdict: fastpay.VerdictReject, Problem: problem})
+	doc := w.describer.Messages(true).Of(&p2p.Heard{From: otherPeer, Own: true, Kind: "tx", Data: []byte("junk"), Verdict: fastpay.VerdictReject, Problem: problem})
 	require.Equal(t, []any{"reject", "INVALID_FORMAT", problem.Error(), true, (*string)(nil)}, []any{doc.Verdict, *doc.Code, *doc.Problem, doc.Own, doc.From.Name})
 	doc = w.describer.Messages(true).Of(&p2p.Heard{Kind: "tx", Verdict: fastpay.VerdictIgnore, Problem: fastpay.ErrKnown})
 	require.Nil(t, doc.Code)

@@ -9,7 +9,7 @@ import (
 )
 
 // inVault turns the sample into a network with a vault of a version.
-func inVault(f *File, version uint64) {
+func useVault(f *File, version uint64) {
 	f.Chain.Lane, f.Chain.Vault, f.Chain.VaultVersion = VaultLane, Address{0xaa}, version
 	f.Committees = f.Committees[:1]
 	c := &f.Committees[0]
@@ -23,7 +23,7 @@ func TestFeesSurviveTheFile(t *testing.T) {
 	for _, lane := range []Lane{PaymentLane, VaultLane} {
 		f := sample()
 		if lane == VaultLane {
-			inVault(f, 2)
+			useVault(f, 2)
 		}
 		free := f.clone(t)
 		f.Committees[0].SetFees(lane, DefaultFees(lane))
@@ -48,9 +48,9 @@ func TestFileWithoutFeesHasNoNewKeys(t *testing.T) {
 func TestInvalidFeesAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*File){
 		"gas limit of at least 2000000":       func(f *File) { f.Committees[0].Fee = amount(1) },
-		"a payment lane or a version 2 vault": func(f *File) { inVault(f, 0); f.Committees[0].Fee = amount(1) },
-		"chain.vault_version is 3":            func(f *File) { inVault(f, 3) },
-		"chain.vault_version is 1":            func(f *File) { inVault(f, 1) },
+		"a payment lane or a version 2 vault": func(f *File) { useVault(f, 0); f.Committees[0].Fee = amount(1) },
+		"chain.vault_version is 3":            func(f *File) { useVault(f, 3) },
+		"chain.vault_version is 1":            func(f *File) { useVault(f, 1) },
 		"chain.vault_version requires lane":   func(f *File) { f.Chain.VaultVersion = 2 },
 	} {
 		f := sample()

@@ -10,7 +10,7 @@ import (
 )
 
 // free are the keys that peers of one network may set differently.
-var free = map[string]bool{
+var localKeys = map[string]bool{
 	"name": true, "asset.symbol": true, "committee.member.name": true, "committee.member.addresses": true,
 }
 
@@ -18,7 +18,7 @@ var free = map[string]bool{
 func TestDigestCoversFields(t *testing.T) {
 	want := sample().Digest()
 	eachChange(func(key string, f *File) {
-		if changed := f.Digest() != want; changed == free[key] {
+		if changed := f.Digest() != want; changed == localKeys[key] {
 			t.Errorf("a change of %s changes the digest: %v", key, changed)
 		}
 	})

@@ -69,7 +69,7 @@ func newWorld(t *testing.T) *world {
 }
 
 // see pins a block of a chain time, seen now, and takes the turn.
-func (w *world) see(t *testing.T, number, at uint64) *Turn {
+func (w *world) pinAndTake(t *testing.T, number, at uint64) *Turn {
 	t.Helper()
 	w.Pin(fastpay.Block{Number: number, Hash: common.Hash{byte(number)}, Time: at}, nil, true, w.cfg.Now())
 	turn, err := w.Take(t.Context())
@@ -100,7 +100,7 @@ func TestNothingIsPlannedBeforeTheChainWasSeen(t *testing.T) {
 // account's funds with it.
 func TestAPlanIsAnEnvelopeToSign(t *testing.T) {
 	w := newWorld(t)
-	turn := w.see(t, 7, 1_000)
+	turn := w.pinAndTake(t, 7, 1_000)
 	defer turn.Release()
 	order := Order{To: bob, Asset: asset, Amount: *uint256.NewInt(60), Parents: Parents{Auto: true}, Note: "rent"}
 	env, funds, err := turn.Plan(t.Context(), alice, order)
@@ -126,7 +126,7 @@ func TestAPlanIsAnEnvelopeToSign(t *testing.T) {
 // the next turn reads again what any of them has touched.
 func TestPinsArePutTogether(t *testing.T) {
 	w := newWorld(t)
-	turn := w.see(t, 1, 1_000)
+	turn := w.pinAndTake(t, 1, 1_000)
 	for _, owner := range []common.Address{alice, bob} {
 		_, err := turn.Funds(t.Context(), owner, asset)
 		require.NoError(t, err)
@@ -152,7 +152,7 @@ func TestPinsArePutTogether(t *testing.T) {
 // token's own refusal among them; what is promised moves the next payment up.
 func TestADecisionIsForeseen(t *testing.T) {
 	w := newWorld(t)
-	turn := w.see(t, 1, 1_000)
+	turn := w.pinAndTake(t, 1, 1_000)
 	defer func() { turn.Release() }()
 	key, err := crypto.ToECDSA(bytes.Repeat([]byte{1}, 32))
 	require.NoError(t, err)
@@ -171,7 +171,7 @@ func TestADecisionIsForeseen(t *testing.T) {
 
 	w.refusal = nil
 	turn.Release()
-	turn = w.see(t, 2, 1_005) // policies are asked anew
+	turn = w.pinAndTake(t, 2, 1_005) // policies are asked anew
 	promise, err := turn.Decide(t.Context(), plan())
 	require.NoError(t, err)
 	require.NoError(t, turn.Record(promise))
@@ -212,7 +212,7 @@ func (w *world) credit(t *testing.T, from byte, amount, validBefore uint64) fast
 // neither counted nor cited, and keeps nobody from what the others bring.
 func TestACreditThatEndsTooSoonIsNotSpendable(t *testing.T) {
 	w := newWorld(t)
-	turn := w.see(t, 1, 1_000)
+	turn := w.pinAndTake(t, 1, 1_000)
 	defer turn.Release()
 	w.credit(t, 1, 50, 1_064)
 	lasting := w.credit(t, 2, 20, 1_065)
@@ -241,7 +241,7 @@ func TestMembersTimeIsBounded(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := newWorld(t)
-			turn := w.see(t, 1, 1_000)
+			turn := w.pinAndTake(t, 1, 1_000)
 			defer turn.Release()
 			for signer, reported := range tc.said {
 				view := fastpay.HeadView{Height: 1, FinalizedHeight: 1, Time: reported}
@@ -271,7 +271,7 @@ func TestExpiryKeepsToEveryLimit(t *testing.T) {
 		{"a credit ends too soon", 1_000, 1_060, 0},
 		{"the committee ends too soon", 99_950, 0, 0},
 	} {
-		turn := w.see(t, uint64(i+1), tc.now)
+		turn := w.pinAndTake(t, uint64(i+1), tc.now)
 		got, err := turn.expiry(fastpay.Plan{Expiry: tc.credit}, tc.now)
 		turn.Release()
 		if tc.want == 0 {
@@ -287,7 +287,7 @@ func TestExpiryKeepsToEveryLimit(t *testing.T) {
 // refused for now instead of being read for ever.
 func TestReadingComesToAnEnd(t *testing.T) {
 	w := newWorld(t)
-	turn := w.see(t, 1, 1_000)
+	turn := w.pinAndTake(t, 1, 1_000)
 	defer turn.Release()
 	asked := 0
 	err := turn.withState(t.Context(), func(*fastpay.Ledger) error {
@@ -319,7 +319,7 @@ func TestAMissingCapabilityIsNamed(t *testing.T) {
 	require.NoError(t, err)
 	w.Planner = New(cfg)
 	require.ErrorContains(t, w.Err(), "ExitingAt")
-	turn := w.see(t, 1, 1_000)
+	turn := w.pinAndTake(t, 1, 1_000)
 	defer turn.Release()
 	_, err = turn.Funds(t.Context(), alice, asset)
 	require.ErrorIs(t, err, w.Err())

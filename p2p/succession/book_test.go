@@ -18,14 +18,14 @@ import (
 )
 
 // four is a network of four validators, whose keys are in the order of their signer indexes.
-type four struct {
+type testNetwork struct {
 	t    *testing.T
 	file *netfile.File
 	keys []ed25519.PrivateKey
 }
 
-func newFour(t *testing.T) *four {
-	f := &four{t: t, file: testnet.NewFile(netfile.PaymentLane, time.Second)}
+func newTestNetwork(t *testing.T) *testNetwork {
+	f := &testNetwork{t: t, file: testnet.NewFile(netfile.PaymentLane, time.Second)}
 	c := netfile.Committee{Epoch: 1, End: 1 << 40}
 	for i := range byte(4) {
 		key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{i + 1}, ed25519.SeedSize))
@@ -38,7 +38,7 @@ func newFour(t *testing.T) *four {
 }
 
 // peer is the book of a peer that knows the network file.
-func (f *four) peer() *succession.Book {
+func (f *testNetwork) peer() *succession.Book {
 	f.t.Helper()
 	rules, err := f.file.Rules()
 	require.NoError(f.t, err)
@@ -46,7 +46,7 @@ func (f *four) peer() *succession.Book {
 }
 
 // propose has member 0 propose the committee as it is, from a time on.
-func (f *four) propose(b *succession.Book, start uint64) *fastpay.Proposal {
+func (f *testNetwork) propose(b *succession.Book, start uint64) *fastpay.Proposal {
 	f.t.Helper()
 	all := b.Network().AllCommittees()
 	next := all[len(all)-1]
@@ -60,7 +60,7 @@ func (f *four) propose(b *succession.Book, start uint64) *fastpay.Proposal {
 }
 
 // say has members give their word for the proposal that a book has read.
-func (f *four) say(b *succession.Book, p *fastpay.Proposal, members ...int) {
+func (f *testNetwork) vote(b *succession.Book, p *fastpay.Proposal, members ...int) {
 	f.t.Helper()
 	for _, i := range members {
 		digest := fastpay.SuccessionDigest(p.Predecessor(), p.Hash())
@@ -69,7 +69,7 @@ func (f *four) say(b *succession.Book, p *fastpay.Proposal, members ...int) {
 }
 
 // tell has one peer ask another one, which has proved a member's key.
-func (f *four) tell(to, from *succession.Book, member int) {
+func (f *testNetwork) poll(to, from *succession.Book, member int) {
 	f.t.Helper()
 	req := to.Request()
 	require.NoError(f.t, to.Take(req, from.Successors(req), f.keys[member].Public().(ed25519.PublicKey)))
@@ -77,17 +77,17 @@ func (f *four) tell(to, from *succession.Book, member int) {
 
 // Whoever was away for long learns from anybody who has followed, and what members say of the next one.
 func TestAPeerThatWasAwayFollows(t *testing.T) {
-	f := newFour(t)
+	f := newTestNetwork(t)
 	member, wallet := f.peer(), f.peer()
 	for start := uint64(100); start < 400; start += 100 {
 		p := f.propose(member, start)
 		member.Choose(p)
-		f.say(member, p, 0, 1)
+		f.vote(member, p, 0, 1)
 		require.NotEqual(t, p.Committee().ID(), member.Last().ID(), "two of four are no quorum")
-		f.say(member, p, 3)
+		f.vote(member, p, 3)
 		require.Equal(t, p.Committee().ID(), member.Last().ID())
 	}
-	f.tell(wallet, member, 0)
+	f.poll(wallet, member, 0)
 	require.Equal(t, member.Last().ID(), wallet.Last().ID())
 	require.Equal(t, uint64(4), wallet.Last().Epoch())
 	require.Len(t, wallet.Network().AllCommittees(), 4)
@@ -104,7 +104,7 @@ func TestAPeerThatWasAwayFollows(t *testing.T) {
 // A wallet believes members about who is chosen once they cannot all be dishonest, and a member that has read it in
 // the chain believes nobody else.
 func TestWhoIsBelievedAboutTheNextCommittee(t *testing.T) {
-	f := newFour(t)
+	f := newTestNetwork(t)
 	wallet := f.peer()
 	ends := func(b *succession.Book) uint64 {
 		rules, err := f.file.Rules()
@@ -117,17 +117,17 @@ func TestWhoIsBelievedAboutTheNextCommittee(t *testing.T) {
 		m := f.peer()
 		m.Choose(f.propose(m, start))
 		members = append(members, m)
-		f.tell(wallet, m, i)
+		f.poll(wallet, m, i)
 		require.Equal(t, []uint64{0, 0, 600, 500}[i], ends(wallet))
 	}
-	f.tell(members[1], members[0], 0)
-	f.tell(members[1], members[3], 3)
+	f.poll(members[1], members[0], 0)
+	f.poll(members[1], members[3], 3)
 	require.Equal(t, uint64(600), ends(members[1]))
 }
 
 // One proposal of each member is kept, and what an operator stands by as well.
 func TestNobodyFloodsPeersWithProposals(t *testing.T) {
-	f := newFour(t)
+	f := newTestNetwork(t)
 	b := f.peer()
 	kept := f.propose(b, 100)
 	b.Approved([]fastpay.Approval{{Sponsor: common.Address{1}, Proposal: kept.Hash()}})
@@ -140,14 +140,14 @@ func TestNobodyFloodsPeersWithProposals(t *testing.T) {
 
 // Nobody relies on a committee that a restart would forget.
 func TestASuccessionIsDurableFirst(t *testing.T) {
-	f := newFour(t)
+	f := newTestNetwork(t)
 	rules, err := f.file.Rules()
 	require.NoError(t, err)
 	full := errors.New("no space")
 	b := succession.New(f.file.Following(rules), rules, func(*fastpay.Succession) error { return full })
 	p := f.propose(b, 100)
 	b.Choose(p)
-	f.say(b, p, 0, 1)
+	f.vote(b, p, 0, 1)
 	digest := fastpay.SuccessionDigest(p.Predecessor(), p.Hash())
 	err = b.Say(p.Hash(), fastpay.Word{Signer: 2, Signature: ed25519.Sign(f.keys[2], digest[:])})
 	require.ErrorIs(t, err, succession.ErrStore)
@@ -157,11 +157,11 @@ func TestASuccessionIsDurableFirst(t *testing.T) {
 
 // A peer that says what no honest one does is an error.
 func TestForgedSuccession(t *testing.T) {
-	f := newFour(t)
+	f := newTestNetwork(t)
 	member, wallet := f.peer(), f.peer()
 	p := f.propose(member, 100)
 	member.Choose(p)
-	f.say(member, p, 0, 1, 2)
+	f.vote(member, p, 0, 1, 2)
 	req := wallet.Request()
 	resp := member.Successors(req)
 	resp.Successions[0] = slices.Clone(resp.Successions[0])
