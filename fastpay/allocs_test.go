@@ -2,9 +2,7 @@ package fastpay
 
 import "testing"
 
-// TestHotPathsAllocateLittle bounds what each payment leaves to the garbage collector: beside
-// signatures it is most of what a busy peer computes. The bounds are what there is, and one
-// more.
+// Apart from signatures, garbage collection is most of a busy peer's work. Each bound is the current count plus one.
 func TestHotPathsAllocateLittle(t *testing.T) {
 	const many = 256
 	n := newNetwork4(t)

@@ -45,8 +45,8 @@ func TestBatchRoundTrip(t *testing.T) {
 func TestBatchRefusals(t *testing.T) {
 	n := newNetwork4(t)
 	good := n.batch(t, n.c, 1, ids(3)...)
-	// signed is a batch over any ids, however they are ordered, signed over the
-	// root that a careless receiver would rebuild from them.
+	// signed returns a batch of ids in any order, signed over the root that a receiver would compute if it did not
+	// check the order.
 	signed := func(ids ...ID) []byte {
 		body := batchBody{CommitteeID: n.c.ID(), Signer: 1, IDs: ids}
 		if len(ids) > 0 {

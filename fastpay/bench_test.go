@@ -29,8 +29,7 @@ func BenchmarkParseBatch(b *testing.B) {
 	}
 }
 
-// BenchmarkAddBatch is what a board does with a batch of payments it knows: a
-// certificate with its path for each.
+// BenchmarkAddBatch measures adding a batch of votes for known payments.
 func BenchmarkAddBatch(b *testing.B) {
 	n := newNetwork4(b)
 	for _, size := range []int{64, MaxBatch} {
@@ -58,8 +57,8 @@ func BenchmarkParseQC(b *testing.B) {
 	}
 }
 
-// BenchmarkDecide is one decision on a filled snapshot: at the chain's nonce,
-// on a prefix of pending payments, and on a chain of pending credits.
+// BenchmarkDecide measures one decision on a filled snapshot: at the chain's nonce, after pending payments, and on a
+// chain of pending credits.
 func BenchmarkDecide(b *testing.B) {
 	first := func(s *scene) *Tx { return s.pay(0, 1, 1) }
 	prefix := func(s *scene) *Tx {

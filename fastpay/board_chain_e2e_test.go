@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// I9: peers with the same evidence and block show the same stage, whatever
-// they saw on the way.
+// I9: peers with the same evidence and block derive the same stage, regardless of their history.
 func TestStageDoesNotDependOnTheWay(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(9, 9))

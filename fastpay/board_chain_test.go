@@ -21,7 +21,7 @@ func newWatcher(m *model) *watcher {
 	return &watcher{Board: NewBoard(m.n.Rules, roomyLimits()), chain: m}
 }
 
-// follow applies the blocks that are new, with the given number as finalized.
+// follow applies the new blocks, and treats the given number as finalized.
 func (w *watcher) follow(finalized uint64) {
 	view := ChainView{Latest: w.chain.head(), Finalized: w.chain.states[finalized].block}
 	for _, s := range w.chain.states[w.seen+1:] {
@@ -31,14 +31,14 @@ func (w *watcher) follow(finalized uint64) {
 	w.ApplyChain(view)
 }
 
-// revert drops the chain's blocks from a number on and tells the board.
+// revert drops the chain's blocks from a number on, and applies the reorg to the board.
 func (w *watcher) revert(number uint64) {
 	w.chain.drop(number)
 	w.seen = number - 1
 	w.ApplyChain(ChainView{Latest: w.chain.head(), Finalized: w.Finalized(), Reverted: number})
 }
 
-// ask answers the board's questions at the finalized block, as its owner does.
+// ask answers the board's questions at the finalized block, as a replica does.
 func (w *watcher) ask() {
 	at := w.Finalized()
 	for _, q := range w.Questions(100) {
@@ -71,7 +71,7 @@ func TestStageFollowsEvidenceAndChain(t *testing.T) {
 	noError(t, w.AddCertificate(n.vote(t, 0, tx)))
 	stage(StageAccepted)
 	w.MarkQueued(tx.ID())
-	stage(StageAccepted) // a submission without QC is no stage
+	stage(StageAccepted) // submitting without a QC does not change the stage
 	noError(t, w.AddQC(n.qc(t, tx)))
 	stage(StageQueuedOnchain)
 
@@ -86,7 +86,7 @@ func TestStageFollowsEvidenceAndChain(t *testing.T) {
 		t.Error("the outcome is not told")
 	}
 	w.revert(1)
-	stage(StageQueuedOnchain) // it may regress
+	stage(StageQueuedOnchain) // a reorg undoes INCLUDED
 	if _, ok := w.Outcome(tx.ID()); ok {
 		t.Error("the outcome of a reverted block is told")
 	}
@@ -98,7 +98,7 @@ func TestStageFollowsEvidenceAndChain(t *testing.T) {
 	equal(t, "finalized", w.Finalized().Number, 1)
 	w.follow(2)
 	stage(StageFinalized)
-	w.follow(1) // heights of finalized blocks never go back
+	w.follow(1) // the finalized height never decreases
 	stage(StageFinalized)
 	equal(t, "finalized", w.Finalized().Number, 2)
 	if _, ok := w.Outcome(id(1)); ok {
@@ -155,8 +155,8 @@ func TestStageOfAPaymentThatFails(t *testing.T) {
 	}
 }
 
-// A payment that reverted before what it relies on is FAILED whatever else its payer
-// did; after it, the payer's other transactions are to blame.
+// A payment that reverted before its parent executed is FAILED, whatever else its payer did. If it reverted after its
+// parent, the payer's other transactions are the cause.
 func TestRevertIsBlamedOnALateParentFirst(t *testing.T) {
 	n := newNetwork4(t)
 	parent := n.pay(t, 1, 0, 10)
@@ -248,8 +248,7 @@ func TestStageExpiresOnlyByTheChain(t *testing.T) {
 		t.Error("there is evidence about an unknown payment")
 	}
 
-	// A slot that was used in time is not expired, even if its receipt is still
-	// to come.
+	// A slot that was used in time is not expired, even before its receipt arrives.
 	used := newWatcher(m)
 	noError(t, used.AddQC(n.qc(t, tx)))
 	missing := used.NoteNonce(tx.Lane(), 1, m.head())
@@ -264,7 +263,7 @@ func TestStageIsRejectedWhenNoQuorumIsLeft(t *testing.T) {
 	tx := n.pay(t, 0, 1, 1)
 	final, later := Reject{Code: Equivocation}, Reject{Code: InsufficientFunds, Retryable: true}
 	b := n.newBoard(nil)
-	b.NoteReject(tx.ID(), 1, final) // not held: no claim is kept
+	b.NoteReject(tx.ID(), 1, final) // a refusal of an unknown payment is not stored
 	noError(t, b.AddTx(tx))
 	noError(t, b.AddCertificate(n.vote(t, 1, tx)))
 	for _, step := range []struct {
@@ -272,12 +271,12 @@ func TestStageIsRejectedWhenNoQuorumIsLeft(t *testing.T) {
 		reject Reject
 		want   Stage
 	}{
-		{0, later, StageAccepted}, // may still sign
-		{1, final, StageAccepted}, // has signed, whatever it says
-		{7, final, StageAccepted}, // is no member
+		{0, later, StageAccepted}, // may still vote
+		{1, final, StageAccepted}, // has voted, so its refusal does not count
+		{7, final, StageAccepted}, // is not a validator
 		{2, final, StageAccepted}, // weight 4 is left
 		{3, final, StageRejected}, // weight 3 is left
-		{3, later, StageAccepted}, // takes it back
+		{3, later, StageAccepted}, // withdraws its refusal
 		{0, final, StageRejected},
 	} {
 		b.NoteReject(tx.ID(), step.signer, step.reject)
@@ -286,10 +285,10 @@ func TestStageIsRejectedWhenNoQuorumIsLeft(t *testing.T) {
 	equal(t, "rejects noted", len(b.Rejects(tx.ID())), 5)
 	equal(t, "rejects of an unknown payment", len(b.Rejects(id(1))), 0)
 	noError(t, b.AddQC(n.qc(t, tx)))
-	equal(t, "stage with a QC", b.Stage(tx.ID()), StageCertified) // evidence beats claims
+	equal(t, "stage with a QC", b.Stage(tx.ID()), StageCertified) // a QC overrides refusals
 }
 
-// Every stage of section 6 is the stage of some payment.
+// Every stage of section 6 is reachable.
 func TestEveryStageHasACause(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10, 0, 10, 10)
@@ -371,8 +370,8 @@ func TestQuestionsAreAskedOnceAndAfterExpiry(t *testing.T) {
 	asked()
 }
 
-// Payments that cost nothing must not keep the fate of promised and certified ones
-// from being read, nor each other's: who is asked does not hang on luck.
+// Payments that cost nothing must not starve the queries for promised and certified payments, or each other's. The
+// order of queries is deterministic.
 func TestQuestionsPutPromisedAndCertifiedPaymentsFirst(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100)
@@ -386,7 +385,7 @@ func TestQuestionsPutPromisedAndCertifiedPaymentsFirst(t *testing.T) {
 	certified, promised := n.pay(t, 2, 1, 1), n.pay(t, 3, 1, 1)
 	noError(t, w.AddQC(n.qc(t, certified)))
 	w.Pin(promised)
-	noError(t, w.AddTx(n.pay(t, 3, 2, 1, at(5, id(1))))) // in the same lane, without either
+	noError(t, w.AddTx(n.pay(t, 3, 2, 1, at(5, id(1))))) // in the same lane, neither promised nor certified
 	noError(t, m.mine(5))
 	w.follow(1)
 
@@ -410,7 +409,7 @@ func TestQuestionsPutPromisedAndCertifiedPaymentsFirst(t *testing.T) {
 	asked(5, append(slices.Clone(first), free[:3]...)...)
 	asked(100, append(slices.Clone(first), free...)...)
 
-	// Lanes whose receipts the node cannot give go behind those never read.
+	// Lanes whose receipts the node cannot provide come after lanes that were never read.
 	for _, l := range append(free[:2:2], first[1]) {
 		w.NoteNonce(l, 9, m.head())
 	}
@@ -442,7 +441,7 @@ func TestMissingReceiptsAreAskedUntilTheyCome(t *testing.T) {
 		equal(t, "stage", w.Stage(tx.ID()), StageFinalized)
 	}
 	equal(t, "stage of the open one", w.Stage(c.ID()), StageCertified)
-	// An older answer never takes the nonce back.
+	// An older answer never lowers the nonce.
 	w.NoteNonce(a.Lane(), 1, m.states[0].block)
 	if missing := w.NoteNonce(a.Lane(), 2, m.head()); len(missing) > 0 {
 		t.Errorf("missing %v after an old answer", missing)
@@ -456,8 +455,7 @@ func TestOutcomesOutsideTheProtocolAreIgnored(t *testing.T) {
 	equal(t, "lanes", len(b.lanes), 0)
 }
 
-// The board keeps no outcome of a slot that nobody will ask about, but always
-// the lane's last while payments of the lane are held.
+// The board drops outcomes that no payment refers to, but keeps the lane's last one while it has payments of the lane.
 func TestOldOutcomesOfForeignSlotsGo(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10)
@@ -509,8 +507,8 @@ func TestChangesOfStageAreTold(t *testing.T) {
 	equal(t, "version when nothing happens", w.Version(), cursor)
 }
 
-// A peer that starts again has what it stored, and the block that was final then. What the next
-// blocks used before it saw the chain again nobody tells it: it asks.
+// A restarted peer has its stored evidence and the block that was final at the time. It receives no outcomes for the
+// blocks that it missed, so it must query them.
 func TestNothingIsMissedBetweenTwoRuns(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10)
@@ -529,13 +527,13 @@ func TestNothingIsMissedBetweenTwoRuns(t *testing.T) {
 	w.ask()
 	noError(t, m.mine(5, includes(b)))
 	noError(t, m.mine(5))
-	w.seen = 2 // it is told of what comes after the final block
+	w.seen = 2 // it receives the outcomes after the finalized block
 	w.follow(2)
 	w.ask()
 	equal(t, "stage", w.Stage(b.ID()), StageFinalized)
 }
 
-// An answer about a block that is older than what is known of the lane settles nothing.
+// An answer for a block that is older than the lane's first stored payment does not resolve the question.
 func TestAnAnswerFromBeforeAPaymentCame(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10)
@@ -550,10 +548,10 @@ func TestAnAnswerFromBeforeAPaymentCame(t *testing.T) {
 	equal(t, "stage", w.Stage(a.ID()), StageFinalized)
 }
 
-// What used a slot in a block that was read before payments of the lane were here is asked for once a final
-// block has it, and until then the payment counts as unread.
+// If a block was read before the board had payments of a lane, the slot's outcome is queried once the block is final.
+// Until then the payment counts as unread.
 func TestPartialOutcomesAreAskedFor(t *testing.T) {
-	for _, early := range []bool{true, false} { // the payment is here before the board hears of the block
+	for _, early := range []bool{true, false} { // the payment arrives before the block
 		n := newNetwork4(t)
 		m := newModel(n, 1_100, 10)
 		w := newWatcher(m)
@@ -572,7 +570,7 @@ func TestPartialOutcomesAreAskedFor(t *testing.T) {
 			w.ApplyChain(view)
 			noError(t, w.AddQC(n.qc(t, tx)))
 		}
-		w.ask() // the final block does not have it yet
+		w.ask() // the finalized block does not include it yet
 		equal(t, "unread", w.Unread(tx.ID()), true)
 		equal(t, "stage", w.Stage(tx.ID()), StageCertified)
 		equal(t, "lanes to ask about", len(w.Questions(10)), 1)

@@ -9,7 +9,8 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// requireSubmits checks what a validator hands to a chain that keeps no order. Without payments the closure must be incomplete.
+// requireSubmits checks the payments that a validator submits to a chain without FIFO order. If want is empty, the
+// closure must be incomplete.
 func requireSubmits(t *testing.T, b *Board, what string, tx *Tx, want ...*Tx) {
 	t.Helper()
 	order, complete := b.PendingClosureBut(tx.ID(), math.MaxInt, nil)
@@ -18,7 +19,7 @@ func requireSubmits(t *testing.T, b *Board, what string, tx *Tx, want ...*Tx) {
 	}
 }
 
-// tellBalance answers the Board's question about a payer's balance, which it must have asked.
+// answerBalance answers the Board's question about a payer's balance, which it must have asked.
 func (w *watcher) answerBalance(t *testing.T, tx *Tx, balance uint64) {
 	t.Helper()
 	asked := slices.ContainsFunc(w.Questions(10), func(q LaneQuestion) bool { return q.Lane == tx.Lane() && q.Balance })
@@ -114,7 +115,7 @@ func TestEvictedParentCannotBlockAPayment(t *testing.T) {
 	}
 }
 
-// The payments before one that needs an unknown credit are submitted, whichever is asked about first.
+// The predecessors of a payment that needs an unknown credit are submitted, regardless of the order of queries.
 func TestUncoveredPaymentDoesNotBlockItsPredecessor(t *testing.T) {
 	n := newNetwork4(t)
 	w := newWatcher(newModel(n, 1_100, 5))
@@ -142,7 +143,7 @@ func TestVaultPayeeNeedsOnlyTheCreditsThatPay(t *testing.T) {
 	p.requireClosure("with an incomplete credit", tx, tx)
 }
 
-// A payer executes more of its own payments than a payee searches, and leaves out the credit that the first one cites.
+// A payer executes more of its own payments than a payee searches, and withholds the credit that the first one cites.
 func TestVaultPayeeKeepsACreditCitedFarBelow(t *testing.T) {
 	p := newPayee(t)
 	credit := p.n.pay(t, 1, 0, 8, noMaxFee)

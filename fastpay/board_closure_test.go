@@ -74,8 +74,8 @@ func TestUncertifiedPartsHoldAClosureBack(t *testing.T) {
 	equal(t, "a restart stands on nothing", len(first(b.PendingClosure(restarted.ID()))), 1)
 }
 
-// Where a chain keeps no order of submission, nonces keep that of a lane. What needs money from another
-// lane waits until a block has that, and so does what stands on it.
+// On a chain without FIFO order, nonces still order each lane. A payment that needs money from another lane waits until
+// a block has executed that credit, and so do its successors.
 func TestByNonce(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10)
@@ -105,7 +105,7 @@ func TestByNonce(t *testing.T) {
 	goes("once the money is there", nil, below, child, above)
 }
 
-// What executed without the money that it cites leaves what stands on it waiting for that.
+// If a payment executed without the credit that it cites, its successors wait for that credit.
 func TestByNonceWaitsForDebts(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10)
@@ -129,7 +129,7 @@ func TestByNonceWaitsForDebts(t *testing.T) {
 	}
 }
 
-// The depth is that of the longest way down, and the first to expire counts.
+// The depth is that of the longest chain of dependencies, and the expiry is the earliest one.
 func TestDepth(t *testing.T) {
 	n := newNetwork4(t)
 	grand := n.pay(t, 2, 1, 5, until(1_140))
@@ -145,7 +145,7 @@ func TestDepth(t *testing.T) {
 		{[]*Tx{tx}, 0, tx.env.ValidBefore},
 		{[]*Tx{lone, tx}, 1, 1_150},
 		{[]*Tx{below, grand, parent, lone, tx}, 2, 1_140},
-		{[]*Tx{parent, lone, tx}, 1, 1_150}, // a block has what the parent stood on
+		{[]*Tx{parent, lone, tx}, 1, 1_150}, // the parent's predecessor has executed
 	} {
 		depth, expires := Depth(c.order)
 		equal(t, "depth", depth, c.depth)
@@ -153,15 +153,14 @@ func TestDepth(t *testing.T) {
 	}
 }
 
-// A parent that died unexecuted is counted 0 by every decision, so that a payment
-// which cites it can be certified: it must not wait for it for ever. What it stands
-// on in its own lane it does wait for.
+// Decisions count an expired parent as 0, so a payment that cites it can be certified, and must not wait for it
+// forever. A payment does wait for an expired predecessor in its own lane.
 func TestDeadParentsHoldNothingBack(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10, 10)
 	w := newWatcher(m)
 	dying := n.pay(t, 1, 0, 5, until(1_150))
-	above := n.pay(t, 1, 0, 1, on(dying)) // it cannot execute once dying is dead
+	above := n.pay(t, 1, 0, 1, on(dying)) // cannot execute once its predecessor has expired
 	failing, conflicted := n.pay(t, 2, 0, 20), n.pay(t, 3, 0, 5)
 	first := n.pay(t, 0, 3, 1)
 	tx := n.pay(t, 0, 3, 5, on(first), citing(dying, above, failing, conflicted))
@@ -178,7 +177,7 @@ func TestDeadParentsHoldNothingBack(t *testing.T) {
 	noError(t, m.mine(60, includes(failing), burns(3)))
 	w.follow(0)
 	order, _ = w.PendingClosure(tx.ID())
-	equal(t, "closure before the block is final", len(order), 4) // nobody knows yet that dying is dead
+	equal(t, "closure before the block is final", len(order), 4) // the expiry is not known yet
 	w.follow(1)
 	w.ask()
 	for p, want := range map[*Tx]Stage{dying: StageExpired, above: StageCertified, failing: StageFailed, conflicted: StageConflicted} {
@@ -201,22 +200,21 @@ func TestDeadParentsHoldNothingBack(t *testing.T) {
 	equal(t, "ready", w.Ready(tx.ID()), true)
 	equal(t, "unfunded by what a block has", w.Unfunded([]*Tx{n.pay(t, 3, 0, 1, citing(first))}), false)
 
-	// A dead predecessor is demanded: the payment stands on it.
+	// An expired predecessor stays in the closure, because the payment depends on it.
 	if order, _ := w.PendingClosure(above.ID()); len(order) != 2 || order[0] != dying {
 		t.Errorf("closure of %d payments, want the dead predecessor first", len(order))
 	}
 }
 
-// first is the first of two results.
 func first[T any](v T, _ bool) T { return v }
 
-// Of a closure a member hands over what goes through its own node, up to what stands
-// on payments that do not: they execute in an order that nobody promises.
+// A validator submits the payments of its home lanes, except those that depend on payments of other lanes: the order
+// between nodes is not guaranteed.
 func TestAtHome(t *testing.T) {
 	n := newNetwork4(t)
 	c := subBlockCommittee(t, 3)
 	foreign := subBlockCommittee(t, 2)
-	var payers [3][]int // by the home of their lanes
+	var payers [3][]int // by the home validator of their lanes
 	for i := range 12 {
 		home := Lane{ChainID: testChainID, Asset: usd, Sender: account(i)}.Home(c, 0)
 		payers[home] = append(payers[home], i)
@@ -233,7 +231,7 @@ func TestAtHome(t *testing.T) {
 	other := from(payers[1][0], c, citing(grand))
 	onOther := from(payers[0][3], c, citing(other, grand))
 	onThat := from(payers[0][3], c, on(onOther))
-	earlier := from(payers[0][0], foreign) // of another committee, whose home is another node
+	earlier := from(payers[0][0], foreign) // of another committee, in which the lane has another home validator
 	onEarlier := from(payers[0][1], c, citing(earlier))
 	for _, tc := range []struct {
 		name        string
@@ -255,7 +253,7 @@ func TestAtHome(t *testing.T) {
 	}
 }
 
-// What a closure lacks is found, and nothing else: with it the closure is complete.
+// Lack lists exactly the missing evidence: with it the closure is complete.
 func TestLackIsWhatTheClosureNeeds(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10)

@@ -6,7 +6,6 @@ import (
 	"testing"
 )
 
-// requireDeadline checks both results of Board.Deadline.
 func requireDeadline(t *testing.T, b *Board, what string, tx *Tx, want uint64, wantComplete bool) {
 	t.Helper()
 	if got, complete := b.Deadline(tx.ID()); got != want || complete != wantComplete {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Every reason and every reject code is what some case is diagnosed with, and each case
-// with what comes first.
+// Every reason and every reject code is the diagnosis of some case, and each case gets the reason with the highest
+// priority.
 func TestDiagnoseFindsTheReason(t *testing.T) {
 	n := newNetwork(t, 1, 1, 1, 1) // three are a quorum
 	refusal := func(code Code) *Reject { return &Reject{Code: code, Retryable: classes[code].Retryable} }
@@ -98,7 +98,7 @@ func TestDiagnoseFindsTheReason(t *testing.T) {
 		{"conflicted", []func(*Case){stage(StageConflicted)}, Diagnosis{Reason: ReasonEnded}},
 		{"failed for its parent", []func(*Case){stage(StageFailed), func(c *Case) { c.Evidence = &StageEvidence{Cause: CauseBeforeParent, Parent: id(3)} }}, Diagnosis{Reason: ReasonEnded, On: id(3)}},
 	}
-	met := map[Reason]bool{ReasonUnknown: true} // of a trace alone
+	met := map[Reason]bool{ReasonUnknown: true} // only a trace returns it
 	for _, tt := range cases {
 		c := Case{Committee: n.c, ValidBefore: 2_000, Finalized: 1_500, Home: -1, Voted: make([]bool, 4), Reached: slices.Repeat([]bool{true}, 4), Refusals: make([]*Reject, 4)}
 		for _, set := range tt.set {

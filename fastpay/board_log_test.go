@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/internal/suite"
 )
 
-// sameBoard checks that two boards say the same of everything that is final or was never
-// touched by a block: what a block that may be replaced has done is no evidence yet.
+// sameBoard checks that two boards agree on every payment that is final or not in a block yet. Outcomes of non-final
+// blocks are not logged.
 func sameBoard(t *testing.T, a, b *Board) {
 	t.Helper()
 	equal(t, "payments", b.Len(), a.Len())
@@ -43,7 +43,7 @@ func sameBoard(t *testing.T, a, b *Board) {
 	checkBoard(t, b)
 }
 
-// What a board has taken in comes back from its log, and from a dump with the log behind it.
+// A board can be restored from its log, and from a dump followed by the later log.
 func TestBoardComesBackFromItsLog(t *testing.T) {
 	cfg := historyConfigs["foreign transactions"]
 	cfg.signed = true
@@ -77,7 +77,7 @@ func TestBoardComesBackFromItsLog(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				b := NewBoard(n.Rules, roomyLimits())
 				var restored Restored
-				for len(from) > 0 { // in pieces that end between two entries
+				for len(from) > 0 { // in chunks that end at entry boundaries
 					k := 0
 					for k == 0 || k < len(from)/2 {
 						k = entryEnd(from, k)
@@ -110,7 +110,7 @@ func TestPromisesComeBackFromTheLog(t *testing.T) {
 	b := s.promise(s.pay(0, 1, 6, on(a)))
 	log := s.me.board.TakeLog(nil)
 
-	// The network has other tokens since: a promise stands all the same.
+	// The network file now lists other tokens, but the promise remains binding.
 	cfg := s.cfg
 	cfg.Assets = []Asset{{eur, *uint256.NewInt(1)}}
 	stricter, err := NewRules(cfg)
@@ -142,7 +142,7 @@ func TestDamagedLogIsRefused(t *testing.T) {
 			t.Errorf("a log that ends after %d bytes is taken", cut)
 		}
 	}
-	// What a later version writes is passed over.
+	// Entries from a later version are skipped.
 	later := appendEntry(slices.Clone(log), 200, []byte("something"))
 	again := n.newBoard(nil)
 	noError(t, again.Restore(append(later, log...), &Restored{}))

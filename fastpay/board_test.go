@@ -19,7 +19,7 @@ func (n *network) newBoard(f func(*BoardLimits)) *Board {
 	return NewBoard(n.Rules, limits)
 }
 
-// wantErr checks for one sentinel, nil included.
+// wantErr checks for one sentinel error, or for nil.
 func wantErr(t testing.TB, what string, err, want error) {
 	t.Helper()
 	if !errors.Is(err, want) {
@@ -319,7 +319,7 @@ func TestBoardConvictsAPayer(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(nil)
 	noError(t, board.AddTx(n.pay(t, 0, 1, 1, until(2_000))))
-	noError(t, board.AddTx(n.pay(t, 0, 1, 1, reopen(0, 2_000), until(2_500)))) // lawful
+	noError(t, board.AddTx(n.pay(t, 0, 1, 1, reopen(0, 2_000), until(2_500)))) // a valid restart
 	noError(t, board.AddTx(n.pay(t, 1, 0, 1)))
 	equal(t, "convictions", len(board.Evidence()), 0)
 	noError(t, board.AddTx(n.pay(t, 0, 2, 1)))
@@ -369,7 +369,7 @@ func TestBoardConvictsAMember(t *testing.T) {
 	}
 }
 
-// Votes in two generations, in two slots or for one payment are lawful.
+// Votes in two generations, for two slots or for the same payment do not conflict.
 func TestBoardConvictsNoHonestMember(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(nil)
@@ -400,12 +400,12 @@ func TestEvidenceOfOthersIsKeptOncePerOffence(t *testing.T) {
 	equal(t, "convictions", len(board.Evidence()), 2)
 	equal(t, "proven by itself", len(board.TakeProven()), 0)
 	noError(t, board.AddTx(n.pay(t, 2, 0, 1)))
-	noError(t, board.AddTx(n.pay(t, 2, 1, 1))) // an equivocation without room
+	noError(t, board.AddTx(n.pay(t, 2, 1, 1))) // no room for this evidence
 	equal(t, "convictions", len(board.Evidence()), 2)
 }
 
-// Payers convict themselves for free, and a dishonest member as often as it likes:
-// neither keeps another member from being convicted, whoever makes the proof.
+// Payers and dishonest validators can create any amount of evidence against themselves. That must not displace evidence
+// against another validator, regardless of who finds it.
 func TestNobodyCrowdsOutAMembersConviction(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(func(l *BoardLimits) { l.PayerEvidence, l.MemberEvidence = 2, 2 })
@@ -431,7 +431,7 @@ func TestNobodyCrowdsOutAMembersConviction(t *testing.T) {
 	equal(t, "members", members, [4]int{2})
 	equal(t, "proven", len(board.TakeProven()), 4)
 
-	// By votes of this Board's own, and by a proof of others.
+	// Once from votes on this Board, and once from another peer's proof.
 	a, b := n.pay(t, 5, 8, 1), n.pay(t, 5, 9, 1)
 	noError(t, board.AddTx(a))
 	noError(t, board.AddTx(b))
@@ -493,11 +493,10 @@ func TestOldestOpenPaymentGoesFirst(t *testing.T) {
 		t.Error("what was removed is not told, oldest first")
 	}
 	equal(t, "told twice", len(board.TakeRemoved()), 0)
-	noError(t, board.AddTx(txs[0])) // what was dropped may come again
+	noError(t, board.AddTx(txs[0])) // an evicted payment can be added again
 }
 
-// The newcomer stays usable although its own slot or lane was evicted to make
-// room for it.
+// A new payment stays usable even if its own slot or lane was evicted to make room for it.
 func TestEvictionInTheNewcomersOwnLane(t *testing.T) {
 	n := newNetwork4(t)
 	a := n.pay(t, 0, 1, 1)
@@ -527,7 +526,7 @@ func TestSlotHoldsAFewOpenPayments(t *testing.T) {
 	equal(t, "dropped", board.Dropped().Payments, 1)
 	noError(t, board.AddQC(n.qc(t, pay(3)))) // a certified one always has room
 	wantErr(t, "third open one", board.AddTx(pay(4)), ErrBusy)
-	board.Pin(pay(1)) // promised: it no longer counts
+	board.Pin(pay(1)) // a promised payment no longer counts against the limit
 	noError(t, board.AddTx(pay(4)))
 	board.Pin(pay(5))
 	equal(t, "payments", board.Len(), 5)
@@ -535,7 +534,7 @@ func TestSlotHoldsAFewOpenPayments(t *testing.T) {
 	checkBoard(t, board)
 }
 
-// 4.4: what is promised or certified is never evicted before it is final.
+// Section 4.4: a promised or certified payment is never evicted before it is final.
 func TestPromisedAndCertifiedPaymentsAreNeverEvicted(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(func(l *BoardLimits) { l.Open, l.Settled, l.StrayVotes = 2, 0, 1 })
@@ -557,8 +556,8 @@ func TestPromisedAndCertifiedPaymentsAreNeverEvicted(t *testing.T) {
 	equal(t, "payments", board.Len(), 6)
 	equal(t, "dropped", board.Dropped().Payments, 18)
 
-	// Executed but not final: they still stay. Final: the limit applies, but a
-	// lane's last executed payment stays, since the next one stands on it.
+	// Executed payments stay until they are final. Then the limit applies, except to a lane's last executed payment, on
+	// which the next one depends.
 	m := newModel(n, 1_100, 10, 10, 10, 10)
 	noError(t, m.mine(5, includes(promised), includes(certified), includes(ancestor), includes(descendant)))
 	board.ApplyChain(ChainView{Latest: m.head(), Outcomes: m.states[1].outcomes})
@@ -572,7 +571,7 @@ func TestPromisedAndCertifiedPaymentsAreNeverEvicted(t *testing.T) {
 	checkBoard(t, board)
 }
 
-// Making room stops as soon as there is room.
+// Eviction stops as soon as there is room.
 func TestProtectedPaymentsDoNotPushOthersOut(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(func(l *BoardLimits) { l.Open = 2 })
@@ -602,7 +601,7 @@ func TestStrayVotesAreBoundedPerMember(t *testing.T) {
 	if _, ok := board.Certificate(a.ID(), 0); ok {
 		t.Error("the member's oldest stray vote was kept")
 	}
-	// A vote that has found its payment is no stray: nothing is dropped for it.
+	// A vote for a known payment is not a stray, so it evicts none.
 	noError(t, board.AddCertificate(n.vote(t, 0, n.pay(t, 3, 1, 1))))
 	noError(t, board.AddCertificate(n.vote(t, 0, n.pay(t, 4, 1, 1))))
 	equal(t, "dropped", board.Dropped(), Dropped{Votes: 1})
@@ -662,7 +661,7 @@ func TestBoardStaysConsistentUnderLimits(t *testing.T) {
 				t.Fatal("a promised or certified payment was evicted before its slot was final")
 			}
 			if held && !rec.protected() {
-				delete(protected, id) // evicted when it was final, and back as an open one
+				delete(protected, id) // evicted when it was final, and added again as an open payment
 			}
 		}
 	}
@@ -775,8 +774,8 @@ func TestAccountListsBothSidesLatestChangeFirst(t *testing.T) {
 	equal(t, "a stranger's", len(board.Account(account(7), 10)), 0)
 }
 
-// Two boards with the same payments and QCs have the same digests, whatever the
-// order and the choice of votes; one more QC or payment shows in its bucket.
+// Two boards with the same payments and QCs have the same digests, regardless of order and of the choice of votes. One
+// more QC or payment changes its bucket's digest.
 func TestDigestsCompareBoards(t *testing.T) {
 	n := newNetwork4(t)
 	var txs []*Tx

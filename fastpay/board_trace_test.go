@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// all is an outlook in which every member is reached but some.
+// all returns an outlook in which all validators are reachable, with the given exceptions.
 func all(except ...int) Outlook {
 	return Outlook{Reached: func(c *Committee) []bool {
 		reached := slices.Repeat([]bool{true}, c.Len())
@@ -33,7 +33,7 @@ func wantTrace(t *testing.T, what string, b *Board, id ID, o Outlook, want ...St
 	}
 }
 
-// step is one payment of a trace with its reason, and what that is about.
+// step returns a step of a trace with its reason and the payment that the reason concerns.
 func step(id ID, r Reason, on ...ID) Step {
 	s := Step{ID: id, Diagnosis: Diagnosis{Reason: r}}
 	if len(on) > 0 {
@@ -97,8 +97,7 @@ func TestTraceFollowsToTheRoot(t *testing.T) {
 	wantTrace(t, "it is final", w.Board, tx.ID(), all(), step(tx.ID(), ReasonFinalized))
 }
 
-// A child that was executed before its parent failed for that, and the trace goes on to
-// what keeps the parent.
+// If a child failed because it executed before its parent, the trace continues with the reason for the parent's delay.
 func TestTraceOfAFailedChild(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 0, 10)
@@ -112,8 +111,7 @@ func TestTraceOfAFailedChild(t *testing.T) {
 	wantTrace(t, "failed", w.Board, tx.ID(), all(), step(tx.ID(), ReasonEnded, parent.ID()), step(parent.ID(), ReasonSettling))
 }
 
-// A payer that signed two payments for one slot split the votes: neither is certified,
-// and each has the other in its way.
+// A payer that signed two payments for one slot has split the votes. Neither is certified, and each blocks the other.
 func TestTraceStopsAtARival(t *testing.T) {
 	n := newNetwork4(t)
 	b := n.newBoard(nil)
@@ -129,14 +127,14 @@ func TestTraceStopsAtARival(t *testing.T) {
 	wantTrace(t, "the first", b, x.ID(), all(), step(x.ID(), ReasonRival, y.ID()))
 	wantTrace(t, "the second", b, y.ID(), all(), step(y.ID(), ReasonRival, x.ID()))
 	equal(t, "votes of the rival", slices.Equal(b.Trace(x.ID(), all())[0].Case.Rivals[0].Voted, []bool{false, false, true, true}), true)
-	// A later generation stands in no way of its own, and is in the way of the others.
+	// A later generation is not blocked by older ones, but blocks them.
 	wantTrace(t, "the restart", b, reopened.ID(), all(), step(reopened.ID(), ReasonVotes))
 	noError(t, b.AddTx(older))
 	noError(t, b.AddQC(n.qc(t, reopened)))
 	wantTrace(t, "an older one", b, older.ID(), all(), step(older.ID(), ReasonRival, reopened.ID()))
 }
 
-// A chain of payments is followed no further than unexecuted ones can be chained.
+// A trace is no longer than the longest possible chain of unexecuted payments.
 func TestTraceIsBounded(t *testing.T) {
 	n := newNetwork4(t)
 	b := n.newBoard(nil)
@@ -149,7 +147,7 @@ func TestTraceIsBounded(t *testing.T) {
 	equal(t, "steps", len(b.Trace(tx.ID(), all())), MaxDepth+1)
 }
 
-// With sub-block lanes one member's node alone settles a payment.
+// With sub-block lanes only the home validator's node settles a payment.
 func TestTraceKnowsTheHome(t *testing.T) {
 	m, _ := members(0, equalWeights(4))
 	for i := range m {

@@ -14,7 +14,7 @@ func TestCertificateOfEveryPlaceVerifies(t *testing.T) {
 		batch := n.batch(t, n.c, 1, ids...)
 		for i := range ids {
 			if size > 40 && i%97 != 0 && i != size-1 {
-				continue // every place of these is in the tree's own test
+				continue // the Merkle tree's own test covers every index of these
 			}
 			cert := batch.Certificate(i)
 			again, err := n.ParseCertificate(n.c.ID(), ids[i], cert.Encode())

@@ -25,8 +25,7 @@ func TestQuorumIsMoreThanTwoThirds(t *testing.T) {
 	}
 }
 
-// Two quorums share more weight than Byzantine members may have, and a quorum
-// exists without them.
+// Any two quorums share more weight than Byzantine validators may have, and the honest validators alone form a quorum.
 func TestQuorumsIntersectInAnHonestMember(t *testing.T) {
 	for total := uint64(1); total <= 3000; total++ {
 		q, byzantine := QuorumOf(total), (total-1)/3
@@ -164,7 +163,7 @@ func TestCommitteeDoesNotAliasItsMembers(t *testing.T) {
 	equal(t, "weight", c.Weight(0), 1)
 }
 
-// withGas returns the committee with gas of its own.
+// withGas returns the committee with other gas settings.
 func withGas(t testing.TB, c *Committee, tip, limit uint64) *Committee {
 	t.Helper()
 	with, err := c.WithGas(Gas{*uint256.NewInt(tip), limit})
@@ -172,7 +171,7 @@ func withGas(t testing.TB, c *Committee, tip, limit uint64) *Committee {
 	return with
 }
 
-// A committee that names the usual gas is the one that names none: what was signed for it stays good.
+// A committee that states the default gas settings equals one that states none, so its signatures stay valid.
 func TestGasOfACommittee(t *testing.T) {
 	n := newNetwork4(t)
 	equal(t, "usual gas", n.c.Gas(), Gas{Limit: PaymentGas})

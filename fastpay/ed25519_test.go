@@ -9,9 +9,8 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// TestEd25519Vectors: the signatures on which verifiers of Ed25519 differ, small orders
-// and forms that are not canonical, with what "valid" means here (section 1). Verifiers in
-// other languages are held to the same file.
+// The vectors are signatures on which Ed25519 verifiers disagree (small-order points and non-canonical encodings), with
+// their validity under section 1. Verifiers in other languages are tested against the same file.
 func TestEd25519Vectors(t *testing.T) {
 	data, err := os.ReadFile("testdata/ed25519.json")
 	if err != nil {

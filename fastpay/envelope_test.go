@@ -55,8 +55,8 @@ func TestEnvelopeRefusals(t *testing.T) {
 	})
 }
 
-// TestEnvelopesAreSignedElsewhere: an envelope travels as its RLP, and with the payer's
-// signature it is the payment that the payer would have made itself.
+// An envelope can be sent as RLP to an external signer. With that signature it is the same payment that SignTx would
+// have created.
 func TestEnvelopesAreSignedElsewhere(t *testing.T) {
 	n := newNetwork4(t)
 	env := n.envelope(0, 1, 50)

@@ -37,7 +37,7 @@ func TestPayerEvidenceConvictsTwoPaymentsOfOneSlot(t *testing.T) {
 	}
 }
 
-// I10, for payers: a restart after everything has expired is lawful (4.5).
+// I10, for payers: a restart after all payments have expired is valid (section 4.5).
 func TestHonestRestartConvictsNobody(t *testing.T) {
 	n := newNetwork4(t)
 	old := n.pay(t, 0, 1, 50, until(2_000))
@@ -170,7 +170,7 @@ func TestEvidenceIsVerifiedWhenParsed(t *testing.T) {
 	}
 }
 
-// One offender is convicted once per slot, however many pairs prove it.
+// There is one offence per offender and slot, however many pairs of payments prove it.
 func TestEvidenceKeyNamesOffenderAndSlot(t *testing.T) {
 	n := newNetwork4(t)
 	a, b, c := n.pay(t, 0, 1, 50), n.pay(t, 0, 2, 50), n.pay(t, 0, 3, 50)

@@ -15,8 +15,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// voteKeys are keys of n members, in the order in which a committee lists them. They
-// follow from public texts.
+// voteKeys returns the keys of n validators in signer order. They are derived from public strings.
 func voteKeys(n int) []ed25519.PrivateKey {
 	keys := make([]ed25519.PrivateKey, n)
 	for i := range keys {
@@ -29,8 +28,8 @@ func voteKeys(n int) []ed25519.PrivateKey {
 	return keys
 }
 
-// committeeOf is the committee of members with weight 1. It panics where only a wrong
-// example would fail, as the functions below do.
+// committeeOf returns a committee in which each validator has weight 1. Like the helpers below, it panics on errors
+// that only a wrong example could cause.
 func committeeOf(keys []ed25519.PrivateKey) *fastpay.Committee {
 	members := make([]fastpay.Member, len(keys))
 	for i, k := range keys {
@@ -46,8 +45,7 @@ func committeeOf(keys []ed25519.PrivateKey) *fastpay.Committee {
 // pathUSD is the token that the examples pay with.
 var pathUSD = common.HexToAddress("0x20c0000000000000000000000000000000000000")
 
-// rulesOf are the rules of a network with that committee alone. A peer has them from the
-// network file: see p2p/netfile.
+// rulesOf returns the rules of a network with one committee. A peer gets them from the network file: see p2p/netfile.
 func rulesOf(committee *fastpay.Committee) *fastpay.Rules {
 	rules, err := fastpay.NewRules(fastpay.Config{
 		Committees: []*fastpay.Committee{committee},
@@ -61,7 +59,7 @@ func rulesOf(committee *fastpay.Committee) *fastpay.Rules {
 	return rules
 }
 
-// paymentIn is the first payment of an account, of 10.50 pathUSD.
+// paymentIn returns an account's first payment, of 10.50 pathUSD.
 func paymentIn(rules *fastpay.Rules) *fastpay.Tx {
 	payer, err := crypto.ToECDSA(crypto.Keccak256([]byte("example payer")))
 	if err != nil {
@@ -73,7 +71,7 @@ func paymentIn(rules *fastpay.Rules) *fastpay.Tx {
 		Recipient: common.HexToAddress("0xd8dA6BF26964aF9D7eEd9e03E53415D37aA96045"),
 		Amount:    *uint256.NewInt(10_500_000), MaxFee: rules.MaxFee(), ValidBefore: 1_800_000_000,
 	}
-	env.Prev = env.Lane().Genesis() // nothing stands below slot 0
+	env.Prev = env.Lane().Genesis() // slot 0 has no predecessor
 	tx, err := rules.SignTx(env, payer)
 	if err != nil {
 		panic(err)
@@ -81,7 +79,7 @@ func paymentIn(rules *fastpay.Rules) *fastpay.Tx {
 	return tx
 }
 
-// voteOf is a member's vote for one payment: a batch of one.
+// voteOf returns a validator's vote for one payment, as a batch of one.
 func voteOf(committee *fastpay.Committee, signer int, key ed25519.PrivateKey, id fastpay.ID) *fastpay.Certificate {
 	ids := []fastpay.ID{id}
 	root, err := fastpay.BatchRoot(ids)
@@ -96,7 +94,7 @@ func voteOf(committee *fastpay.Committee, signer int, key ed25519.PrivateKey, id
 	return batch.Certificate(0)
 }
 
-// The quorum follows from the members' weights: nobody can state another one.
+// The quorum is computed from the validators' weights and cannot be configured.
 func ExampleNewCommittee() {
 	for _, n := range []int{2, 3, 4, 7, 100} {
 		committee := committeeOf(voteKeys(n))
@@ -110,8 +108,8 @@ func ExampleNewCommittee() {
 	// 67 of 100
 }
 
-// An envelope says who pays whom how much. Its payer signs the Tempo transaction that
-// every peer rebuilds from it, so that the bytes of the payment hold none.
+// An envelope names the payer, the payee and the amount. The payer signs the Tempo transaction that every peer rebuilds
+// from it, so the encoded payment need not contain that transaction.
 func ExampleRules_SignTx() {
 	committee := committeeOf(voteKeys(4))
 	rules := rulesOf(committee)
@@ -139,8 +137,8 @@ func ExampleRules_SignTx() {
 	// with another bit: true
 }
 
-// A member signs the Merkle root over the ids of many payments, and each of them gets a
-// vote that can be shown alone.
+// A validator signs the Merkle root over the ids of many payments. Each payment gets a vote that can be verified on its
+// own.
 func ExampleNewBatch() {
 	keys := voteKeys(4)
 	committee := committeeOf(keys)
@@ -161,7 +159,7 @@ func ExampleNewBatch() {
 	// Output: member 0 votes for 0300…, proved by 105 bytes
 }
 
-// Votes of more than two thirds of the weight are a QC.
+// Votes of more than two thirds of the weight form a QC.
 func ExampleNewQC() {
 	keys := voteKeys(4)
 	committee := committeeOf(keys)
@@ -178,7 +176,7 @@ func ExampleNewQC() {
 	// weight 3 of 4 in 3 certificates
 }
 
-// Who holds the committee verifies a QC with no chain, no peer and no network file.
+// Verifying a QC requires only the committee: no chain, peer or network file.
 func ExampleCommittee_ParseQC() {
 	keys := voteKeys(4)
 	committee := committeeOf(keys)
@@ -204,8 +202,8 @@ func ExampleCommittee_ParseQC() {
 	// for another committee: true
 }
 
-// A QC file has the bytes and says in JSON what they say. Its reader believes the bytes
-// and refuses a file that says something else.
+// A QC file contains the encoded QC and a decoded view of it. The parser verifies the QC, and refuses a file whose view
+// does not match.
 func ExampleRules_ParseQCFile() {
 	keys := voteKeys(2)
 	committee := committeeOf(keys)
@@ -235,7 +233,7 @@ func ExampleRules_ParseQCFile() {
 	// with another amount: INVALID_FORMAT: QC file does not match its encoded QC: view.amount is 99000000, the bytes say 10500000
 }
 
-// A Board holds what was verified and says how far a payment has come by it.
+// A Board stores verified evidence and derives each payment's stage from it.
 func ExampleBoard() {
 	keys := voteKeys(4)
 	committee := committeeOf(keys)
@@ -259,7 +257,7 @@ func ExampleBoard() {
 	// after 3 votes: CERTIFIED
 }
 
-// Every refusal has a code, and one table says what follows from it.
+// Every refusal has a code, which determines how gossip, HTTP APIs and commands treat it.
 func ExampleClassify() {
 	err := fmt.Errorf("paying: %w: the balance is 5", fastpay.InsufficientFunds)
 	class := fastpay.Classify(err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Whatever part of a batch is told, it proves the same certificates as the whole.
+// Any excerpt of a batch yields the same certificates as the whole batch.
 func TestExcerptProvesWhatItsBatchDoes(t *testing.T) {
 	n := newNetwork4(t)
 	rng := rand.New(rand.NewPCG(1, 2))

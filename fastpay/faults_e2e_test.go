@@ -4,8 +4,8 @@ package fastpay
 
 import "testing"
 
-// Section 8: what a decision costs does not grow with what waits for a block. Two accounts
-// pay each other back and forth, each payment citing the last one that came in.
+// Section 8: the cost of a decision does not grow with the number of pending payments. Two accounts pay each other back
+// and forth, and each payment cites the last incoming one.
 func TestDecisionCostsTheSameOnAnyHeight(t *testing.T) {
 	cost := make(map[int]float64)
 	for _, n := range []int{16, 1_000} {

@@ -2,8 +2,8 @@ package fastpay
 
 import "testing"
 
-// A refusal for good must hold for good: the payer never asks that member again, and the
-// member never looks at the payment again. Here the member's node is one block behind.
+// A permanent refusal must stay correct, because the payer never asks that validator again. Here the validator's node
+// is one block behind.
 func TestMemberBehindRefusesForGood(t *testing.T) {
 	check := func(t *testing.T, s *scene, next *Tx) {
 		_, behind := s.me.decide(next)
@@ -16,15 +16,15 @@ func TestMemberBehindRefusesForGood(t *testing.T) {
 		s := newScene(t, 5, 10)
 		parent := s.certified(s.pay(1, 0, 10))
 		first := s.certified(s.pay(0, 2, 8, citing(parent)))
-		noError(t, s.chain.mine(1, includes(first))) // somebody submits it before its parent
+		noError(t, s.chain.mine(1, includes(first))) // it is submitted before its parent
 		now, err := s.chain.account(s.chain.lane(0), 1)
 		noError(t, err)
-		check(t, s, s.pay(0, 2, 3, at(1, now.Tip))) // what Ledger.Plan tells a wallet that has seen the block
+		check(t, s, s.pay(0, 2, 3, at(1, now.Tip))) // the plan of a wallet that has seen the block
 	})
 	t.Run("a restart in the second of the block below it", func(t *testing.T) {
 		s := newScene(t, 10)
 		first := s.promise(s.pay(0, 2, 3, until(1_300)))
-		s.promise(s.pay(0, 2, 3, on(first), until(1_200))) // as short as a parent that it cites
+		s.promise(s.pay(0, 2, 3, on(first), until(1_200))) // expires as early as a cited parent might
 		s.mine(100)                                        // time 1200
 		noError(t, s.chain.mine(0, includes(first)))       // a block in the same second
 		check(t, s, s.pay(0, 2, 3, reopen(1, 1_200), until(1_500)))
@@ -36,7 +36,7 @@ func TestOrderOfEvidence(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, epochStart+100, 20)
 	certified, executed := n.pay(t, 0, 1, 5), n.pay(t, 0, 2, 5) // two payments for one slot
-	above := n.pay(t, 0, 1, 1, on(executed))                    // certified by members that saw the block
+	above := n.pay(t, 0, 1, 1, on(executed))                    // certified by validators that saw the block
 	next := n.pay(t, 0, 1, 1, on(above))
 	tell := []func(*Board){
 		func(b *Board) { _ = b.AddQC(n.qc(t, certified)) },
@@ -57,8 +57,8 @@ func TestOrderOfEvidence(t *testing.T) {
 	}
 }
 
-// What a validator submits for a certified payment, in its order, does not revert (4.7, I8).
-// Here a block has executed g, which the balance covered, before the payment f that it cites.
+// The payments that a validator submits for a certified payment do not revert if they execute in order (section 4.7,
+// I8). Here g was covered by the balance, and executed before the payment f that it cites.
 func TestClosureBringsTheMoney(t *testing.T) {
 	s := newScene(t, 10, 10)
 	f := s.certified(s.pay(1, 0, 10))

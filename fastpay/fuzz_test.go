@@ -8,9 +8,8 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
-// fuzzDecoder checks a decoder that verifies: no input makes it panic, every
-// refusal names a code, and what it accepts encodes to the same bytes. T is the
-// RLP form: whatever has that form, verified or not, has no second encoding.
+// fuzzDecoder checks a verifying decoder: no input makes it panic, every refusal has a code, and accepted input encodes
+// to the same bytes. T is the RLP form; every value of it, verified or not, must have only one encoding.
 func fuzzDecoder[T any](f *testing.F, parse func([]byte) (encoded []byte, err error), seeds ...[]byte) {
 	for _, seed := range seeds {
 		if _, err := parse(seed); err != nil {
@@ -37,10 +36,9 @@ func fuzzDecoder[T any](f *testing.F, parse func([]byte) (encoded []byte, err er
 	})
 }
 
-// encoder is a verified value.
 type encoder interface{ Encode() []byte }
 
-// encoded is a decoder's result as bytes.
+// encoded adapts a decoder to return the encoding of its result.
 func encoded[E encoder](parse func([]byte) (E, error)) func([]byte) ([]byte, error) {
 	return func(data []byte) ([]byte, error) {
 		v, err := parse(data)
@@ -128,8 +126,7 @@ func FuzzParsePromise(f *testing.F) {
 	fuzzDecoder[promiseBody](f, encoded(n.ParsePromise), alone.Encode(), relying.Encode())
 }
 
-// FuzzParseQCFile: what is accepted is, but for white space, the file that the
-// QC itself gives.
+// An accepted file must equal the QC's own file, apart from white space.
 func FuzzParseQCFile(f *testing.F) {
 	n := newNetwork4(f)
 	qc, file := qcFile(f, n)

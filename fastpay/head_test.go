@@ -7,13 +7,12 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// aView is a validator's view of its node.
 var aView = HeadView{
 	Height: 900, Hash: common.Hash{1}, Time: 2_000,
 	FinalizedHeight: 898, FinalizedHash: common.Hash{2}, FinalizedTime: 1_998,
 }
 
-// head is a member's signed view.
+// head returns a validator's signed view.
 func (n *network) head(t testing.TB, signer int, v HeadView) *Head {
 	t.Helper()
 	digest := HeadDigest(n.c, signer, v)
@@ -53,7 +52,7 @@ func TestHeadSignatureBindsEveryField(t *testing.T) {
 
 func TestHeadRefusals(t *testing.T) {
 	n := newNetwork4(t)
-	// signed is a head that its member signed although it is wrong.
+	// signed returns a correctly signed head with invalid content.
 	signed := func(f func(*headBody)) []byte {
 		body := newHeadBody(n.c, 2, aView)
 		f(&body)

@@ -18,7 +18,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// The network of the tests. Times are small so that they read well.
+// Parameters of the test network. Times are small for readability.
 const (
 	testChainID = 42431
 	epochStart  = 1_000
@@ -48,7 +48,7 @@ func equal[T comparable](t testing.TB, what string, got, want T) {
 	}
 }
 
-// refused checks that an error is of a code and says why.
+// refused checks that an error has the given code and contains text.
 func refused(t testing.TB, err error, code Code, text string) {
 	t.Helper()
 	switch {
@@ -61,13 +61,13 @@ func refused(t testing.TB, err error, code Code, text string) {
 	}
 }
 
-// voteKey is a member's key, made from a number.
+// voteKey derives a validator's key from a number.
 func voteKey(i int) ed25519.PrivateKey {
 	seed := sha256.Sum256(binary.BigEndian.AppendUint32([]byte("vote key"), uint32(i)))
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
-// payer is an account's key, made from a number.
+// payer derives an account's key from a number.
 func payer(i int) *ecdsa.PrivateKey {
 	seed := sha256.Sum256(binary.BigEndian.AppendUint32([]byte("payer"), uint32(i)))
 	key, err := crypto.ToECDSA(seed[:])
@@ -77,10 +77,10 @@ func payer(i int) *ecdsa.PrivateKey {
 	return key
 }
 
-// accounts are the addresses of payers by number: to derive one takes long.
+// accounts caches the payers' addresses, which are slow to derive.
 var accounts sync.Map
 
-// account is the address of a payer.
+// account returns the address of payer i.
 func account(i int) common.Address {
 	if a, ok := accounts.Load(i); ok {
 		return a.(common.Address)
@@ -106,7 +106,6 @@ func members(first int, weights []uint64) ([]Member, []ed25519.PrivateKey) {
 	return out, keys
 }
 
-// equalWeights are n members of weight 1.
 func equalWeights(n int) []uint64 {
 	return slices.Repeat([]uint64{1}, n)
 }
@@ -153,7 +152,7 @@ func newNetwork4(t testing.TB) *network {
 	return newNetwork(t, equalWeights(4)...)
 }
 
-// change alters an envelope of a test.
+// change modifies a test's envelope.
 type change func(*Envelope)
 
 // at places a payment in its lane.
@@ -161,7 +160,7 @@ func at(seq uint64, prev common.Hash) change {
 	return func(e *Envelope) { e.Seq, e.Prev = seq, prev }
 }
 
-// on places a payment on top of another one, in its generation.
+// on makes a payment the successor of another one, in the same generation.
 func on(tx *Tx) change {
 	return func(e *Envelope) { e.Seq, e.Prev, e.Restart = tx.Seq()+1, tx.ID(), tx.env.Restart }
 }
@@ -187,12 +186,12 @@ func citing(parents ...*Tx) change {
 	}
 }
 
-// noted sets a payment's note, which makes it another payment.
+// noted sets a payment's note, which gives it a different id.
 func noted(note byte) change {
 	return func(e *Envelope) { e.Note = common.Hash{note} }
 }
 
-// envelope is a payment between two accounts at the genesis of the payer's lane.
+// envelope returns a payment between two accounts, at the first slot of the payer's lane.
 func (n *network) envelope(from, to int, amount uint64, changes ...change) Envelope {
 	e := Envelope{
 		ChainID:     testChainID,
@@ -212,7 +211,6 @@ func (n *network) envelope(from, to int, amount uint64, changes ...change) Envel
 	return e
 }
 
-// pay returns a signed payment.
 func (n *network) pay(t testing.TB, from, to int, amount uint64, changes ...change) *Tx {
 	t.Helper()
 	tx, err := n.SignTx(n.envelope(from, to, amount, changes...), payer(from))
@@ -220,13 +218,12 @@ func (n *network) pay(t testing.TB, from, to int, amount uint64, changes ...chan
 	return tx
 }
 
-// unsigned returns a payment as a verified value without its signature: for
-// tests in which signatures are not the point and many payments are.
+// unsigned returns a Tx without a signature, for tests that need many payments and do not verify them.
 func unsigned(e Envelope) *Tx {
 	return &Tx{env: e, id: e.ID(), lane: e.Lane().ID()}
 }
 
-// batch is a member's vote for payments, signed.
+// batch returns a validator's signed votes for payments.
 func (n *network) batch(t testing.TB, c *Committee, signer int, ids ...ID) *Batch {
 	t.Helper()
 	ids = slices.Clone(ids)
@@ -238,7 +235,7 @@ func (n *network) batch(t testing.TB, c *Committee, signer int, ids ...ID) *Batc
 	return b
 }
 
-// vote is a member's vote for one payment of its committee, signed.
+// vote returns a validator's signed vote for one payment.
 func (n *network) vote(t testing.TB, signer int, tx *Tx) *Certificate {
 	t.Helper()
 	c, ok := n.Committee(tx.CommitteeID())
@@ -248,7 +245,6 @@ func (n *network) vote(t testing.TB, signer int, tx *Tx) *Certificate {
 	return n.batch(t, c, signer, tx.ID()).Certificate(0)
 }
 
-// votes are the votes of several members for one payment, signed.
 func (n *network) votes(t testing.TB, tx *Tx, signers ...int) []*Certificate {
 	t.Helper()
 	var out []*Certificate
@@ -258,7 +254,7 @@ func (n *network) votes(t testing.TB, tx *Tx, signers ...int) []*Certificate {
 	return out
 }
 
-// qc certifies a payment with the votes of its committee's first members.
+// qc certifies a payment with the votes of its committee's first validators.
 func (n *network) qc(t testing.TB, tx *Tx) *QC {
 	t.Helper()
 	c, _ := n.Committee(tx.CommitteeID())
@@ -275,12 +271,12 @@ func (n *network) qc(t testing.TB, tx *Tx) *QC {
 	return qc
 }
 
-// id makes a tx id from a number.
+// id derives a tx id from a number.
 func id(i int) ID {
 	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte("id"), uint32(i)))
 }
 
-// ids are n ascending tx ids.
+// ids returns n ascending tx ids.
 func ids(n int) []ID {
 	out := make([]ID, n)
 	for i := range out {
@@ -290,8 +286,8 @@ func ids(n int) []ID {
 	return out
 }
 
-// reencode decodes RLP into a tree of any and []byte, lets f change it, and
-// encodes it again: so tests spell faults that no constructor makes.
+// reencode decodes RLP into a tree of any and []byte, lets f change it, and encodes it again. Tests use it to build
+// malformed values that no constructor creates.
 func reencode(t testing.TB, raw []byte, f func([]any) []any) []byte {
 	t.Helper()
 	tree, rest, err := rlpTree(raw)

@@ -14,11 +14,11 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// historyConfig says what may happen in a history.
+// historyConfig selects the events that may occur in a history.
 type historyConfig struct {
 	weights   []uint64
-	byzantine int  // the last members, which vote for everything
-	foreign   bool // accounts also move money outside the protocol, and anybody submits anything
+	byzantine int  // the last validators, which vote for everything
+	foreign   bool // accounts also move money outside the protocol, and any payment may be submitted
 	signed    bool // votes carry real signatures
 	fees      Fees
 	without   rule
@@ -32,8 +32,7 @@ const (
 	honestPayers    = 1
 )
 
-// history is a random run of a network in which an adversary delivers what it
-// likes to whom it likes, when it likes.
+// history is a random run of a network in which an adversary chooses which messages are delivered, to whom and when.
 type history struct {
 	*network
 	historyConfig
@@ -47,30 +46,29 @@ type history struct {
 	watcher *watcher // has seen everything
 
 	txs      []*Tx
-	latest   *Tx // that was certified
+	latest   *Tx // the most recently certified payment
 	byID     map[ID]*Tx
-	votes    map[ID]map[int]bool // members, the Byzantine ones included
-	touched  map[Lane]bool       // by something outside the protocol
+	votes    map[ID]map[int]bool // by signer index, including Byzantine validators
+	touched  map[Lane]bool       // by a transaction outside the protocol
 	executed []executedTx        // by block
 	seen     *coverage
 }
 
-// manner is how the adversary goes about it in one history. Probabilities are in
-// percent.
+// strategy is the adversary's behaviour in one history. Probabilities are in percent.
 type strategy struct {
 	focus    int // payments from one account
-	rivals   int // payments beside others instead of on top
-	stale    int // payments on what is certified in an older generation
-	reopens  int // payments on an expired one that open a generation instead
-	greedy   int // payments that just enough members sign, of the largest amount
-	frugal   int // greedy payments of a small amount all the same
-	asks     int // members asked at once about a payment that is not greedy
-	notifies int // members that hear of a QC at once
-	hides    int // QCs of restarted lanes that nobody hears of
-	gossip   int // steps that tell somebody something
-	newest   int // news that are the newest QC and nothing else
-	blocks   int // steps that are blocks
-	settles  int // certified payments in a block, at most
+	rivals   int // payments that compete for a slot instead of extending the lane
+	stale    int // payments that extend a certified payment of an older generation
+	reopens  int // payments that open a generation instead of extending an expired payment
+	greedy   int // payments of the largest amount that a minimal quorum signs
+	frugal   int // greedy payments that use a small amount anyway
+	asks     int // validators that are asked at once about a payment that is not greedy
+	notifies int // validators that receive a QC at once
+	hides    int // QCs of restarted lanes that are withheld from everybody
+	gossip   int // steps that deliver evidence
+	newest   int // deliveries that contain only the newest QC
+	blocks   int // steps that mine a block
+	settles  int // the most certified payments in a block
 }
 
 func randomStrategy(rng *rand.Rand) strategy {
@@ -91,16 +89,16 @@ func randomStrategy(rng *rand.Rand) strategy {
 	}
 }
 
-// historyMember is an honest member with all that it was told.
+// historyMember is an honest validator with all evidence that it has received.
 type historyMember struct {
 	*party
 	signer   int
 	evidence []any  // *Tx, *QC, *Batch
-	durable  int    // how much of it is on disk for sure
-	synced   uint64 // newest block that its board knows, at times later than the one it decides at
+	durable  int    // the length of the prefix of evidence that is persisted
+	synced   uint64 // the newest block on its board, which can be later than its snapshot's
 }
 
-// hear tells the member's board of final blocks up to a number.
+// syncTo applies the finalized blocks up to a number to the validator's board.
 func (m *historyMember) syncTo(number uint64) {
 	for ; m.synced < number; m.synced++ {
 		s := &m.chain.states[m.synced+1]
@@ -115,7 +113,7 @@ type executedTx struct {
 	success bool
 }
 
-// coverage counts what happened in histories.
+// coverage counts the events that occurred in histories.
 type coverage struct {
 	codes  map[Code]int
 	events map[string]int
@@ -123,14 +121,13 @@ type coverage struct {
 
 func newCoverage() *coverage { return &coverage{make(map[Code]int), make(map[string]int)} }
 
-// errLoss is a broken invariant.
 var errLoss = errors.New("invariant broken")
 
 func loss(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", errLoss, fmt.Sprintf(format, args...))
 }
 
-// newHistory returns the history of a seed, in the manner of that seed.
+// newHistory returns the history and strategy that follow from a seed.
 func newHistory(t testing.TB, n *network, cfg historyConfig, seed uint64, seen *coverage) *history {
 	rng := rand.New(rand.NewPCG(seed, 0xa11e6))
 	var balances []uint64
@@ -198,14 +195,12 @@ func (h *history) step() error {
 	return nil
 }
 
-// chance is true in so many of a hundred cases.
+// chance returns true with the given probability.
 func (h *history) chance(percent int) bool { return h.rng.IntN(100) < percent }
 
-// anyOf returns one of the values.
 func anyOf[T any](rng *rand.Rand, values ...T) T { return values[rng.IntN(len(values))] }
 
-// pick returns one of the payments, nil of none. Half of the picks are among
-// the newest eight.
+// pick returns one of the payments, or nil if there are none. Half of the picks are among the newest eight.
 func pick(rng *rand.Rand, list []*Tx) *Tx {
 	if len(list) == 0 {
 		return nil
@@ -218,7 +213,7 @@ func pick(rng *rand.Rand, list []*Tx) *Tx {
 
 // Payments.
 
-// create makes a payment and asks members about it at once.
+// create builds a payment and offers it to validators immediately.
 func (h *history) create() error {
 	from := h.rng.IntN(historyAccounts)
 	if h.chance(h.focus) {
@@ -264,7 +259,7 @@ func (h *history) create() error {
 	return nil
 }
 
-// someMembers are those asked about a new payment, in random order.
+// someMembers returns the validators to ask about a new payment, in random order.
 func (h *history) someMembers() (out []*historyMember) {
 	for _, i := range h.rng.Perm(len(h.honest)) {
 		if h.chance(h.asks) {
@@ -274,7 +269,7 @@ func (h *history) someMembers() (out []*historyMember) {
 	return out
 }
 
-// enoughMembers are just as many as make a quorum with the Byzantine ones.
+// enoughMembers returns just enough validators to form a quorum with the Byzantine ones.
 func (h *history) enoughMembers() (out []*historyMember) {
 	var weight uint64
 	for i := len(h.honest); i < h.c.Len(); i++ {
@@ -289,8 +284,8 @@ func (h *history) enoughMembers() (out []*historyMember) {
 	return out
 }
 
-// greedyAmount gives an envelope the largest amount that all these members
-// would sign, or a small one that leaves money for the next.
+// greedyAmount gives an envelope the largest amount that all these validators would sign, or a small one that leaves
+// money for the next payment.
 func (h *history) greedyAmount(e Envelope, members []*historyMember) (Envelope, bool) {
 	sign := func(amount int) bool {
 		e.Amount.SetUint64(uint64(amount))
@@ -307,7 +302,7 @@ func (h *history) greedyAmount(e Envelope, members []*historyMember) (Envelope, 
 	return e, true
 }
 
-// allSign reports whether all members would vote for an envelope now.
+// allSign reports whether all these validators would vote for an envelope now.
 func (h *history) allSign(e Envelope, members []*historyMember) bool {
 	tx := unsigned(e)
 	return !slices.ContainsFunc(members, func(m *historyMember) bool {
@@ -316,7 +311,7 @@ func (h *history) allSign(e Envelope, members []*historyMember) bool {
 	})
 }
 
-// honestEnvelope is what an honest wallet pays: what its plan says.
+// honestEnvelope returns the payment that an honest wallet plans.
 func (h *history) honestEnvelope(from int) (Envelope, bool) {
 	w := h.wallets[from]
 	w.pin(h.final)
@@ -347,13 +342,13 @@ func (h *history) honestEnvelope(from int) (Envelope, bool) {
 	}), true
 }
 
-// other is an account that is not the given one.
+// other returns an account other than i.
 func (h *history) other(i int) int {
 	return (i + 1 + h.rng.IntN(historyAccounts-1)) % historyAccounts
 }
 
-// adversaryEnvelope is a payment that mostly makes sense to somebody: on a
-// payment of the lane, beside one, at the chain's tip, or opening a generation.
+// adversaryEnvelope returns a payment that some validator probably accepts. It extends a payment of the lane, competes
+// with one, follows the chain's tip, or opens a generation.
 func (h *history) adversaryEnvelope(from int) Envelope {
 	lane := h.chain.lane(from)
 	number := h.final - min(h.final, uint64(h.rng.IntN(2)))
@@ -377,7 +372,7 @@ func (h *history) adversaryEnvelope(from int) Envelope {
 	below := pick(h.rng, pending)
 	if len(certified) > 0 && h.chance(60) {
 		stale := h.chance(h.stale)
-		for _, tx := range certified { // in the order they were made
+		for _, tx := range certified { // in order of creation
 			if !stale || tx.env.Restart == certified[0].env.Restart {
 				below = tx
 			}
@@ -388,7 +383,7 @@ func (h *history) adversaryEnvelope(from int) Envelope {
 	case h.chance(h.rivals):
 		changes = append(changes, func(e *Envelope) { e.Seq, e.Prev, e.Restart = below.env.Seq, below.env.Prev, below.env.Restart })
 	case below.env.ValidBefore <= h.chain.head().Time && h.chance(h.reopens):
-		r := below.env.ValidBefore // as early as it can be
+		r := below.env.ValidBefore // the earliest possible restart
 		if h.chance(50) {
 			r = h.chain.states[number].block.Time
 		}
@@ -417,8 +412,7 @@ func (h *history) adversaryEnvelope(from int) Envelope {
 	return h.envelope(from, h.other(from), amount, changes...)
 }
 
-// someCredits are up to three payments to cite, mostly certified ones to the
-// lane's account that are pending.
+// someCredits returns up to three payments to cite, mostly pending certified payments to the lane's account.
 func (h *history) someCredits(lane Lane) (parents []*Tx) {
 	var pending, others []*Tx
 	for _, tx := range h.txs {
@@ -440,7 +434,7 @@ func (h *history) someCredits(lane Lane) (parents []*Tx) {
 	return parents
 }
 
-// submitGarbage sends what no decoder accepts.
+// submitGarbage sends bytes that no decoder accepts.
 func (h *history) submitGarbage() {
 	bad := badEnvelopes[h.rng.IntN(len(badEnvelopes))]
 	e := h.envelope(2, 3, 50, bad.change)
@@ -450,7 +444,7 @@ func (h *history) submitGarbage() {
 
 // Votes and evidence.
 
-// batchOf is a member's vote, signed only if the history asks for it.
+// batchOf returns a validator's vote, with a real signature only if the configuration requires it.
 func (h *history) batchOf(signer int, ids ...ID) *Batch {
 	if h.signed {
 		return h.network.batch(h.t, h.c, signer, ids...)
@@ -460,13 +454,13 @@ func (h *history) batchOf(signer int, ids ...ID) *Batch {
 	return &Batch{committee: h.c, signer: signer, ids: ids}
 }
 
-// vote notes a member's vote, and shows it to the watcher.
+// vote records a validator's vote and adds it to the watcher's board.
 func (h *history) vote(tx *Tx, signer int) {
 	h.votes[tx.ID()][signer] = true
 	_ = h.watcher.AddBatch(h.batchOf(signer, tx.ID()))
 }
 
-// certified reports whether a QC of the payment can be made.
+// certified reports whether the votes for a payment form a QC.
 func (h *history) certified(tx *Tx) bool {
 	var weight uint64
 	for signer := range h.votes[tx.ID()] {
@@ -475,7 +469,7 @@ func (h *history) certified(tx *Tx) bool {
 	return weight >= h.c.Quorum()
 }
 
-// anyQC is a QC of a certified payment from some of its voters.
+// anyQC builds a QC of a certified payment from a random subset of its votes.
 func (h *history) anyQC(tx *Tx) *QC {
 	signers := slices.Sorted(maps.Keys(h.votes[tx.ID()]))
 	h.rng.Shuffle(len(signers), func(i, j int) { signers[i], signers[j] = signers[j], signers[i] })
@@ -490,7 +484,7 @@ func (h *history) anyQC(tx *Tx) *QC {
 	return NewQC(h.c, tx, certificates)
 }
 
-// offer asks a member for its vote.
+// offer asks a validator for its vote.
 func (h *history) offer(tx *Tx, m *historyMember) error {
 	if tx == nil || h.votes[tx.ID()][m.signer] {
 		return nil
@@ -501,7 +495,7 @@ func (h *history) offer(tx *Tx, m *historyMember) error {
 		return nil
 	}
 	m.ledger.Record(p)
-	m.durable = len(m.evidence) // a synced promise makes all that came before it durable
+	m.durable = len(m.evidence) // persisting a promise also persists all earlier evidence
 	before := h.certified(tx)
 	h.vote(tx, m.signer)
 	if before || !h.certified(tx) {
@@ -518,7 +512,7 @@ func (h *history) offer(tx *Tx, m *historyMember) error {
 	return h.check()
 }
 
-// noteCertified counts what kind of payment was certified.
+// noteCertified counts the kind of payment that was certified.
 func (h *history) noteCertified(tx *Tx) {
 	e := &tx.env
 	count := func(event string, happened bool) {
@@ -565,7 +559,7 @@ func (h *history) sameHeight() bool {
 	return true
 }
 
-// tell gives a member a piece of evidence.
+// send gives a validator a piece of evidence.
 func (h *history) send(m *historyMember, evidence any) {
 	m.evidence = append(m.evidence, evidence)
 	addToBoard(m.board, evidence)
@@ -582,7 +576,7 @@ func addToBoard(b *Board, evidence any) {
 	}
 }
 
-// deliver tells a member something about a payment, or the newest QC alone.
+// deliver sends a validator some evidence about a payment, or only the newest QC.
 func (h *history) deliver(tx *Tx, m *historyMember) {
 	switch {
 	case tx == nil:
@@ -603,8 +597,8 @@ func (h *history) deliver(tx *Tx, m *historyMember) {
 
 // The chain.
 
-// mine adds a block in which some certified payments are executed, each after
-// its closure; with foreign traffic also anything else.
+// mine adds a block that executes some certified payments, each after its closure. With foreign traffic it may contain
+// any other transaction too.
 func (h *history) mine() error {
 	seconds := uint64(1 + h.rng.IntN(25))
 	time := h.chain.head().Time + seconds
@@ -642,7 +636,7 @@ func (h *history) mine() error {
 	return h.check()
 }
 
-// ifPossible is an effect that is left out if the chain refuses it.
+// ifPossible wraps an effect so that it is skipped if the chain refuses it.
 func ifPossible(e effect) effect {
 	return func(m *model, s *modelState) error {
 		_ = e(m, s)
@@ -650,8 +644,7 @@ func ifPossible(e effect) effect {
 	}
 }
 
-// closure is what must be executed for a payment, in order, by all that is
-// known.
+// closure returns the payments that must execute for a payment, in order, given all evidence.
 func (h *history) closure(tx *Tx) (order []*Tx) {
 	lanes := h.chain.states[len(h.chain.states)-1].lanes
 	done := make(map[ID]bool)
@@ -672,8 +665,8 @@ func (h *history) closure(tx *Tx) (order []*Tx) {
 	return order
 }
 
-// foreignEffect is what an adversary does to its accounts outside the protocol,
-// or to anybody's by submitting payments that are not due.
+// foreignEffect returns an action outside the protocol: the adversary uses its own accounts directly, or submits
+// anybody's payment too early.
 func (h *history) foreignEffect() effect {
 	i := honestPayers + h.rng.IntN(historyAccounts-honestPayers)
 	switch tx := pick(h.rng, h.txs); h.rng.IntN(5) {
@@ -713,8 +706,7 @@ func (h *history) foreignEffect() effect {
 	}
 }
 
-// noteOutcome counts what the chain made of a slot. Submitted in order, no
-// certified payment fails.
+// noteOutcome counts a slot's outcome. No certified payment may fail if it was submitted in order.
 func (h *history) noteOutcome(o *tx76.Outcome) error {
 	id := o.Attempted
 	if len(o.Transfers) > 0 {
@@ -741,7 +733,7 @@ func (h *history) noteOutcome(o *tx76.Outcome) error {
 	return nil
 }
 
-// revert takes back blocks that are not final.
+// revert drops blocks that are not final.
 func (h *history) revert() error {
 	head := h.chain.head().Number
 	if head == h.final {
@@ -754,7 +746,7 @@ func (h *history) revert() error {
 	return h.check()
 }
 
-// advance moves a member's node, never back, and its clock.
+// advance moves a validator's node and clock forward.
 func (h *history) advance(m *historyMember) {
 	at := m.snap.Block().Number
 	if h.rng.IntN(2) == 0 {
@@ -768,8 +760,7 @@ func (h *history) advance(m *historyMember) {
 	}
 }
 
-// restart is a crash of a member: what it has on disk are its promises and the evidence
-// that it held when it made the last one.
+// restart crashes a validator. Its disk retains its promises and the evidence that it had when it made the last one.
 func (h *history) restart(m *historyMember) error {
 	old, evidence := m.ledger, m.evidence[:m.durable]
 	m.board = NewBoard(h.Rules, roomyLimits())
@@ -815,7 +806,7 @@ func (h *history) check() error {
 	return nil
 }
 
-// checkLane is I2 and I3 for the live certified payments of a lane.
+// checkLane checks I2 and I3 for the live certified payments of a lane.
 func (h *history) checkLane(live []*Tx) error {
 	slices.SortFunc(live, func(a, b *Tx) int { return int(a.Seq()) - int(b.Seq()) })
 	for i, tx := range live {
@@ -840,8 +831,8 @@ func (h *history) checkLane(live []*Tx) error {
 	return nil
 }
 
-// checkFunds is I1 for an account at a block: what the chain has executed of
-// its certified payments and what it still would never exceeds what came in.
+// checkFunds checks I1 for an account at a block: its certified payments that have executed or still can never exceed
+// its inflows.
 func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) error {
 	if h.exempt(lane, number, make(map[Lane]bool)) {
 		return nil
@@ -876,9 +867,8 @@ func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) erro
 	return nil
 }
 
-// excused reports whether I1 does not speak of an account: money left it
-// outside the protocol, or something foreign took a slot of its lane, or it
-// relied on a payment of such an account that has not come.
+// exempt reports whether I1 does not apply to an account: money left it outside the protocol, a foreign transaction
+// used one of its slots, or it relied on a payment from such an account that never arrived.
 func (h *history) exempt(lane Lane, number uint64, visited map[Lane]bool) bool {
 	if h.touched[lane] {
 		return true
@@ -904,9 +894,9 @@ func (h *history) exempt(lane Lane, number uint64, visited map[Lane]bool) bool {
 	return false
 }
 
-// checkOrder is I4: a member with the same evidence, heard in another order,
-// repeatedly and with other QCs, decides and counts the same. And what an
-// account may spend does not rise in a block that includes what was counted.
+// checkOrder checks I4: a validator that receives the same evidence in another order, repeatedly and with other QCs,
+// makes the same decisions and computes the same funds. Also, an account's spendable funds do not rise when a block
+// executes a credit that was already counted.
 func (h *history) checkOrder(m *historyMember) error {
 	twin := &party{chain: h.chain, board: NewBoard(h.Rules, roomyLimits()), snap: m.snap, now: m.now}
 	twin.ledger = NewLedger(twin.board, h.c)
@@ -945,10 +935,9 @@ func (h *history) checkOrder(m *historyMember) error {
 	return nil
 }
 
-// checkNoRise compares what account i may spend before and after the newest
-// block, by all the evidence there is and citing every certified credit. Only
-// the state differs, the time is the later one: what has expired is dead in
-// both.
+// checkNoRise compares the spendable funds of account i before and after the newest block, given all evidence and
+// citing every certified credit. Both sides use the later time, so the same payments have expired and only the chain
+// state differs.
 func (h *history) checkNoRise(i int) error {
 	last := h.chain.head()
 	if h.foreign || last.Number == 0 {
@@ -965,10 +954,10 @@ func (h *history) checkNoRise(i int) error {
 	after := &party{chain: h.chain, snap: NewSnapshot(last)}
 	plan, err := answer(before, func() (Plan, error) { return ledger.Plan(h.chain.lane(i), before.snap, nil) })
 	if err != nil {
-		return nil // between two generations: nothing may be spent
+		return nil // between two generations nothing is spendable
 	}
 	next.env.Seq, next.env.Restart = plan.Seq, plan.Restart
-	// avail is what may be spent counting no credit outside the given ones.
+	// avail returns the spendable funds, counting only the given credits.
 	avail := func(p *party, only func(ID) bool) (rest int64, counted map[ID]bool, err error) {
 		rest, err = answer(p, func() (int64, error) {
 			e := newRefEvaluation(h.watcher.Board, h.c, p.snap, h.without)
@@ -1015,8 +1004,7 @@ func (h *history) checkNoRise(i int) error {
 	return nil
 }
 
-// checkConvictions is I10: by all the evidence there is, only members that vote
-// for everything and payers that equivocate are convicted.
+// checkEvidence checks I10: all evidence together accuses only Byzantine validators and payers that equivocate.
 func (h *history) checkEvidence() error {
 	for _, e := range h.watcher.Evidence() {
 		if signer, member := e.Signer(); member {

@@ -41,8 +41,8 @@ func goList(t *testing.T, args ...string) []string {
 	return strings.Fields(string(out))
 }
 
-// Architecture rule 1: fastpay is pure. It imports no clock, disk, network or
-// log, and outside the standard library only these.
+// fastpay is pure. It imports no package for clocks, disks, networks or logging, and only these from outside the
+// standard library.
 func TestImportsAreTheAllowedOnes(t *testing.T) {
 	const geth = "github.com/ethereum/go-ethereum/"
 	allowed := map[string]bool{}
@@ -61,8 +61,7 @@ func TestImportsAreTheAllowedOnes(t *testing.T) {
 	}
 }
 
-// What the allowed imports bring along is allowed by name, so that an update
-// which drags in more shows here.
+// Transitive dependencies are listed by name, so that an update which adds one fails here.
 func TestDependenciesAreTheAllowedModules(t *testing.T) {
 	allowed := map[string]string{
 		"github.com/allegro-p2p/allegro":            "fastpay and tempo/tx76",
@@ -90,7 +89,6 @@ func TestDependenciesAreTheAllowedModules(t *testing.T) {
 	}
 }
 
-// Nothing in fastpay runs beside its caller.
 func TestNoGoroutinesAndNoChannels(t *testing.T) {
 	for name, file := range sources(t) {
 		ast.Inspect(file, func(n ast.Node) bool {

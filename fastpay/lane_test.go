@@ -13,7 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// subBlockCommittee is a committee of n members whose lanes are sub-block lanes.
+// subBlockCommittee returns a committee of n validators with sub-block lanes.
 func subBlockCommittee(t testing.TB, n int) *Committee {
 	t.Helper()
 	m, _ := members(0, equalWeights(n))

@@ -21,7 +21,7 @@ func TestParentWithoutQCIsMissing(t *testing.T) {
 	s.refuses(child, MissingParentQC, "parent "+short(parent.ID()))
 	noError(t, s.me.board.AddTx(parent))
 	s.refuses(child, MissingParentQC, "its QC is not known")
-	// Certified as an ancestor makes a position, but no credit (4.1).
+	// A payment that is certified only as an ancestor is a position, but not a credit (section 4.1).
 	s.certified(s.pay(1, 2, 1, on(parent)))
 	equal(t, "certified", s.me.board.records[parent.ID()].certified, true)
 	s.refuses(child, MissingParentQC, "its QC is not known")
@@ -41,8 +41,7 @@ func TestExecutedParentNeedsOnlyItsPayment(t *testing.T) {
 	s.refuses(s.pay(0, 2, 18, citing(parent)), InsufficientFunds, "17 units")
 }
 
-// I4 and 9e: what may be spent does not rise in the block that includes a
-// counted parent.
+// I4 and 9e: the spendable funds do not rise when a block executes a counted parent.
 func TestIncludedParentIsNotCountedTwice(t *testing.T) {
 	s := newScene(t, 5, 10)
 	parent := s.certified(s.pay(1, 0, 10))
@@ -59,7 +58,7 @@ func TestCreditIsCountedOnceHoweverOftenItIsCited(t *testing.T) {
 	first := s.promise(s.pay(0, 2, 12, citing(parent)))
 	s.refuses(s.pay(0, 2, 9, on(first), citing(parent)), InsufficientFunds, "8 units are spendable at block 0, the payment needs 9 (10 confirmed, certified in 10, out 12)")
 	s.accepts(s.pay(0, 2, 8, on(first), citing(parent)))
-	s.accepts(s.pay(0, 2, 8, on(first))) // the position below cites it
+	s.accepts(s.pay(0, 2, 8, on(first))) // its predecessor cites the credit
 }
 
 func TestCreditCitedOnlyByAPositionCountsZeroWithoutItsQC(t *testing.T) {
@@ -119,7 +118,7 @@ func TestEffectiveExpiryIsTheLeastOnThePath(t *testing.T) {
 	s.accepts(s.pay(0, 2, 11, citing(parent), until(2_000)))
 }
 
-// A payment outlives neither the credits it cites nor those below it.
+// A payment must not outlive the credits that it or its predecessors cite.
 func TestPaymentMustNotOutliveACreditOfAPosition(t *testing.T) {
 	s := newScene(t, 10, 10)
 	parent := s.certified(s.pay(1, 0, 5, until(1_500)))
@@ -245,7 +244,7 @@ func TestUpToEightCreditsCount(t *testing.T) {
 	s.refuses(s.pay(0, 20, 3*MaxParents, citing(parents[1:]...)), InsufficientFunds, "21 units")
 }
 
-// A chain of unexecuted credits may be 32 long.
+// A chain of unexecuted credits may have 32 payments.
 func TestCreditChainsAreBounded(t *testing.T) {
 	s := newScene(t, 10)
 	first := s.certified(s.pay(0, 1, 10))
@@ -260,7 +259,7 @@ func TestCreditChainsAreBounded(t *testing.T) {
 	s.accepts(tooDeep)
 }
 
-// Money may go round in circles: payments cite by hash, so credits never do.
+// Money may move in a cycle between accounts. Citations cannot, because they are hashes.
 func TestCreditsMayCycleBetweenAccounts(t *testing.T) {
 	s := newScene(t, 10)
 	there := s.certified(s.pay(0, 1, 10))
@@ -270,8 +269,8 @@ func TestCreditsMayCycleBetweenAccounts(t *testing.T) {
 	s.refuses(s.pay(1, 2, 11, on(back), citing(again)), InsufficientFunds, "10 units")
 }
 
-// The board hears of a final block before decisions stand on it. What it finished there is
-// still pending for them, and counts once.
+// The board can know of a finalized block that the snapshot has not reached. A credit that this block executed is still
+// pending for decisions, and counts once.
 func TestCreditThatIsFinalOnlyForTheBoardCountsOnce(t *testing.T) {
 	for _, finished := range []string{"the credit", "a payment that cites it", "both"} {
 		s := newScene(t, 10, 10, 10)

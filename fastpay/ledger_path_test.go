@@ -2,8 +2,8 @@ package fastpay
 
 import "testing"
 
-// A decision can be refused before it has read the policy of a credit below. The next decision must still count that
-// credit.
+// A decision can end in a refusal before it has read the policy of a predecessor's credit. The next decision must still
+// count that credit.
 func TestRefusedDecisionHidesNoCredit(t *testing.T) {
 	s := newScene(t, 10, 0, 0)
 	credit := s.certified(s.pay(0, 1, 10))

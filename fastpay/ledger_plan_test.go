@@ -11,7 +11,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// planned is a plan for account 0 that must exist.
+// planned returns a plan for account 0, which must succeed.
 func (s *scene) planned(amount uint64) Plan {
 	s.t.Helper()
 	p, err := s.me.plan(0, amount)
@@ -19,7 +19,6 @@ func (s *scene) planned(amount uint64) Plan {
 	return p
 }
 
-// fundsAre checks what an account has, and what its next payment can move.
 func fundsAre(t testing.TB, f Funds, confirmed uint64, in, out, spendable int64) {
 	t.Helper()
 	have := fmt.Sprint(f.Confirmed.Dec(), f.CertifiedIn, f.CertifiedOut, f.Spendable)
@@ -49,8 +48,7 @@ func TestPlanIsTheNextSlot(t *testing.T) {
 	fundsAre(t, p.Funds, 89, 0, 0, 89)
 }
 
-// What is planned is accepted: with the plan's slot, parents and expiry a
-// payment passes every rule.
+// A payment with the plan's slot, parents and expiry passes every rule.
 func TestPlannedPaymentIsAccepted(t *testing.T) {
 	s := newScene(t, 10, 20, 30)
 	s.certified(s.pay(1, 0, 20, until(1_900)), s.pay(2, 0, 30, until(1_800)))
@@ -110,9 +108,8 @@ func TestPlanCitesAtMostEightCredits(t *testing.T) {
 	fundsAre(t, p.Funds, 0, 90, 0, 72)
 }
 
-// What several payments can move is exactly what they do move, whatever limits it: credits
-// that the lane cites already, that end too soon, that stand on too much, or that are for
-// another lane.
+// SpendableInAll is exactly the sum that consecutive payments can move. It must handle credits that are already cited,
+// expire too soon, are too deep, or belong to another lane.
 func TestAllThatIsSpendableCanBeSpent(t *testing.T) {
 	const credits, until = 2*MaxParents + 3, epochStart + 900
 	balances := make([]uint64, 100)
@@ -126,16 +123,16 @@ func TestAllThatIsSpendableCanBeSpent(t *testing.T) {
 		s.certified(s.pay(i, 0, uint64(10+i)))
 	}
 	cited := s.certified(s.pay(credits+1, 0, 100))
-	s.promise(s.pay(0, 99, 90, citing(cited)))                                                              // its rest of 15 can still be spent
-	s.certified(s.pay(credits+2, 0, 500, func(tx *Envelope) { tx.ValidBefore = until - 1 }))                // ends too soon
+	s.promise(s.pay(0, 99, 90, citing(cited)))                                                              // its remaining 15 can still be spent
+	s.certified(s.pay(credits+2, 0, 500, func(tx *Envelope) { tx.ValidBefore = until - 1 }))                // expires too soon
 	s.certified(s.pay(credits+3, 0, 500, func(e *Envelope) { e.Asset = eur; e.Prev = e.Lane().Genesis() })) // of another asset
 	deep := s.certified(s.pay(50, 51, 7))
 	for i := 51; i < 50+MaxDepth-1; i++ {
 		deep = s.certified(s.pay(i, i+1, 7, citing(deep)))
 	}
 	last := 50 + MaxDepth - 1
-	counts := s.certified(s.pay(last, 0, 3, citing(deep)))                           // the last that counts
-	further := s.certified(s.pay(last, 90, 4, on(counts)))                           // as deep
+	counts := s.certified(s.pay(last, 0, 3, citing(deep)))                           // the deepest credit that counts
+	further := s.certified(s.pay(last, 90, 4, on(counts)))                           // equally deep
 	s.certified(s.pay(90, 0, 4, citing(further), at(0, s.chain.lane(90).Genesis()))) // too deep
 
 	plan := func(amount *uint256.Int) (Plan, error) {
@@ -174,8 +171,8 @@ func TestAllThatIsSpendableCanBeSpent(t *testing.T) {
 	refused(t, err, InsufficientFunds, "0 units are spendable")
 }
 
-// An account whose money went elsewhere can owe more than one payment's credits bring: then
-// it can make none, and so no second one either.
+// An account whose money left outside the protocol can owe more than one payment's credits cover. It then cannot make a
+// first payment, and so no later one either.
 func TestNothingIsSpendableInAllWithoutAFirstPayment(t *testing.T) {
 	s := newScene(t, append([]uint64{100}, slices.Repeat([]uint64{10}, 2*MaxParents)...)...)
 	s.promise(s.pay(0, 99, 100))
@@ -190,8 +187,7 @@ func TestNothingIsSpendableInAllWithoutAFirstPayment(t *testing.T) {
 	refused(t, err, InsufficientFunds, "0 units are spendable")
 }
 
-// A credit that a pending payment cites is counted with it and never cited
-// again.
+// A credit that a pending payment cites is counted with that payment and never cited again.
 func TestPlanDoesNotCiteACreditTwice(t *testing.T) {
 	s := newScene(t, 10, 20)
 	parent := s.certified(s.pay(1, 0, 20, until(1_700)))
@@ -202,8 +198,7 @@ func TestPlanDoesNotCiteACreditTwice(t *testing.T) {
 	fundsAre(t, p.Funds, 10, 20, 12, 18)
 }
 
-// A credit with less than min_settle to go cannot be spent before it executes
-// (section 5).
+// A credit that expires within min_settle cannot be spent before it executes (section 5).
 func TestPlanLeavesOutCreditsThatExpireSoon(t *testing.T) {
 	s := newScene(t, 10, 20)
 	parent := s.certified(s.pay(1, 0, 20, until(1_200)))
@@ -220,10 +215,10 @@ func TestPlanLeavesOutCreditsThatExpireSoon(t *testing.T) {
 func TestPlanIgnoresCreditsThatDoNotCount(t *testing.T) {
 	s := newScene(t, 10, 20, 20, 20)
 	noError(t, s.me.board.AddTx(s.pay(1, 0, 5)))                                                  // no QC
-	s.certified(s.pay(2, 0, 5, until(1_150)))                                                     // dead below
-	s.certified(s.pay(3, 0, 5, at(0, id(1))))                                                     // unsound
-	s.certified(s.pay(4, 0, 5))                                                                   // not covered
-	s.certified(s.pay(1, 0, 5, func(e *Envelope) { e.CommitteeID = s.next.ID(); e.Note[0] = 9 })) // foreign
+	s.certified(s.pay(2, 0, 5, until(1_150)))                                                     // about to expire
+	s.certified(s.pay(3, 0, 5, at(0, id(1))))                                                     // its path is broken
+	s.certified(s.pay(4, 0, 5))                                                                   // not funded
+	s.certified(s.pay(1, 0, 5, func(e *Envelope) { e.CommitteeID = s.next.ID(); e.Note[0] = 9 })) // of another committee
 	s.mine(60)
 	fundsAre(t, s.planned(0).Funds, 10, 0, 0, 10)
 }
@@ -239,7 +234,7 @@ func TestPlanForgetsFinalCredits(t *testing.T) {
 	equal(t, "lanes read", s.me.snap.Len(), 1)
 }
 
-// asksFor checks that a question is for one lane alone, and returns it.
+// asksFor checks that err is a NeedError for exactly the given lanes, and returns it.
 func asksFor(t testing.TB, err error, lanes ...Lane) *NeedError {
 	t.Helper()
 	var need *NeedError
@@ -253,7 +248,7 @@ func TestPlanRestartsOnlyAfterEverythingExpired(t *testing.T) {
 	s := newScene(t, 10)
 	low := s.promise(s.pay(0, 1, 4, until(1_200)))
 	s.certified(s.pay(0, 1, 5, on(low), until(1_300)))
-	s.mine(100) // the lower one is dead, the upper one not yet
+	s.mine(100) // the lower payment has expired, the upper one has not
 	p, err := s.me.plan(0, 1)
 	refused(t, err, TemporaryUnavailable, "when its last pending payment expires at chain time 1300 (now 1200)")
 	fundsAre(t, p.Funds, 10, 0, 9, 1)
@@ -276,7 +271,7 @@ func TestPlanContinuesTheNewestGeneration(t *testing.T) {
 	equal(t, "prev", p.Prev, opener.ID())
 	equal(t, "restart", p.Restart, 1_200)
 	fundsAre(t, p.Funds, 10, 0, 2, 8)
-	// Executed, it leaves the void payment at slot 1 void.
+	// After it executes, the void payment at slot 1 stays void.
 	s.mine(5, includes(opener))
 	p = s.planned(8)
 	equal(t, "seq", p.Seq, 1)
@@ -303,7 +298,7 @@ func TestPlanAsksForWhatTheSnapshotLacks(t *testing.T) {
 	_, err = s.me.ledger.Plan(s.chain.lane(0), s.me.snap, nil)
 	noError(t, s.chain.fill(s.me.snap, asksFor(t, err, s.chain.lane(1))))
 	_, err = s.me.ledger.Plan(s.chain.lane(0), s.me.snap, nil)
-	noError(t, s.chain.fill(s.me.snap, asksFor(t, err))) // whether the credit can be paid
+	noError(t, s.chain.fill(s.me.snap, asksFor(t, err))) // the credit's transfer policy
 	p, err := s.me.ledger.Plan(s.chain.lane(0), s.me.snap, nil)
 	noError(t, err)
 	fundsAre(t, p.Funds, 10, 5, 0, 15)

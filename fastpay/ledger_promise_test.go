@@ -45,7 +45,7 @@ func TestPromiseOnDiskIsVerified(t *testing.T) {
 	}
 }
 
-// I5: no own vote is forgotten because the network file changed what it takes.
+// I5: a validator keeps its votes even if the network file no longer accepts their payments.
 func TestPromiseOutlivesAChangeOfPolicy(t *testing.T) {
 	n := newNetwork4(t)
 	p := &Promise{Tx: n.pay(t, 0, 2, 5)}

@@ -9,8 +9,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Payments that nobody votes for cost reads too: a full snapshot starts over, and
-// takes what comes next.
+// Payments that get no vote also cause reads, so a full snapshot must clear itself and continue.
 func TestSnapshotIsBounded(t *testing.T) {
 	s := NewSnapshot(Block{Number: 7})
 	lane := func(i int) Lane {

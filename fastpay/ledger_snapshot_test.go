@@ -53,8 +53,7 @@ func TestNeedErrorSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-// Over any history without surprises, a snapshot that follows says what the chain does, and
-// nothing is read again.
+// Over any regular history, Follow keeps a snapshot equal to the chain without further reads.
 func TestFollowKnowsWhatTheChainSays(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 50, 50, 50)
@@ -84,7 +83,7 @@ func TestFollowKnowsWhatTheChainSays(t *testing.T) {
 			equal(t, "account", have, want)
 		}
 	}
-	// What does not fit, or of which nothing is said, is read again.
+	// A lane is read again if the update contradicts it or has no details for it.
 	odd := tx76.Progress{Touched: []common.Address{account(0), account(1)}, Outcomes: []tx76.Outcome{{Sender: account(0), NonceKey: m.lane(0).NonceKey(n.c), Nonce: 99}}}
 	snap = snap.Follow(n.Rules, Block{Number: 99}, odd)
 	equal(t, "lanes left", snap.Len(), 1)
@@ -92,7 +91,7 @@ func TestFollowKnowsWhatTheChainSays(t *testing.T) {
 	equal(t, "lanes left", snap.Follow(n.Rules, Block{Number: 100}, much).Len(), 0)
 }
 
-// A lane is forgotten if a step does not tell of its account, even if the step says nothing of it.
+// A lane is dropped if a step does not cover its account, even if the step does not mention it.
 func TestFollowForgetsWhomNobodyToldOf(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 50, 50)

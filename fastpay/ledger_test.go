@@ -23,7 +23,7 @@ func TestPromiseSaysWhatToPersist(t *testing.T) {
 	equal(t, "QCs, which are stored as they come", len(p.QCs), 0)
 }
 
-// Rule 1: a promise stands, whatever has happened since.
+// Rule 1: a promise is repeated, whatever has happened since.
 func TestPromiseIsRepeated(t *testing.T) {
 	s := newScene(t, 10)
 	tx := s.pay(0, 1, 10)
@@ -70,14 +70,14 @@ func TestRecordIsIdempotentAndProtectsThePayment(t *testing.T) {
 	equal(t, "committee", s.me.ledger.Committee(), s.c)
 }
 
-// I5: what is promised is the same after a restart from what was persisted.
+// I5: the promises are the same after a restart from the persisted records.
 func TestPromisesSurviveARestart(t *testing.T) {
 	s := newScene(t, 10, 10)
 	parent := s.certified(s.pay(1, 0, 3))
 	below := s.certified(s.pay(0, 2, 2))
 	tx := s.promise(s.pay(0, 2, 11, on(below), citing(parent)))
 	promised, _ := s.me.ledger.Promised(tx.ID())
-	promised.QCs = []*QC{s.qc(t, below), s.qc(t, parent)} // as records of earlier versions have them
+	promised.QCs = []*QC{s.qc(t, below), s.qc(t, parent)} // records of earlier versions contain them
 	disk := promised.Encode()
 
 	s.me = newParty(s.chain)
@@ -108,7 +108,7 @@ func TestForgetDropsOnlyUsedSlots(t *testing.T) {
 	equal(t, "dropped in an unknown lane", s.me.ledger.Forget(common.Hash{}, 9), 0)
 }
 
-// Rule 2: committee and times of office.
+// Rule 2: the committee and its epoch.
 func TestOnlyTheCommitteeInOfficeDecides(t *testing.T) {
 	s := newScene(t, 10)
 	next := s.pay(0, 1, 5, func(e *Envelope) { e.CommitteeID = s.next.ID() })
@@ -179,7 +179,7 @@ func TestVoidPaymentsAreNoDebitAndNoObstacle(t *testing.T) {
 	s.mine(100)
 	fresh := s.promise(s.pay(0, 1, 10, reopen(0, 1_200)))
 	s.refuses(s.pay(0, 1, 1, on(fresh)), InsufficientFunds, "0 units are spendable")
-	// The old payments are still on record, but hold no slot of the new generation.
+	// The old payments are still stored, but occupy no slot of the new generation.
 	s.mine(5, includes(fresh))
 	s.refuses(s.pay(0, 1, 1, on(fresh)), InsufficientFunds, "0 units are spendable")
 }
@@ -241,7 +241,7 @@ func TestRestartOnlyAtTheChainsNonce(t *testing.T) {
 	s := newScene(t, 10)
 	below := s.promise(s.pay(0, 1, 1))
 	s.refuses(s.pay(0, 1, 1, reopen(1, 1_100)), NonceSeqTooHigh, "cannot void")
-	s.mine(900) // the payment below has expired
+	s.mine(900) // the predecessor has expired
 	s.refuses(s.pay(0, 1, 1, reopen(1, 2_000), until(2_500)), NonceSeqTooHigh, "the payment at seq 0 is not known")
 	s.mine(5)
 	s.accepts(s.pay(0, 1, 1, reopen(0, 2_000), until(2_500)))
@@ -261,8 +261,8 @@ func TestRestartNamesItsLaneSlotAndTime(t *testing.T) {
 	}
 }
 
-// R must have reached the end of every promise at the slot and above, also of
-// certified ones of a newer generation.
+// The restart time must have reached the expiry of every promise at the slot and above, including certified payments of
+// a newer generation.
 func TestRestartWaitsForEverythingAbove(t *testing.T) {
 	s := newScene(t, 10)
 	s.mine(100) // time 1200
@@ -294,7 +294,7 @@ func TestSlotIsPromisedOnce(t *testing.T) {
 			}
 			s.refuses(s.pay(0, 2, 1), Equivocation, "seq 0 is promised to payment "+short(tx.ID()))
 			s.accepts(tx)
-			s.mine(950) // expired, but a lock is not dropped by time
+			s.mine(950) // expired, but expiry does not release the slot
 			s.refuses(s.pay(0, 2, 1, until(3_000)), Equivocation, "seq 0 is promised")
 		})
 	}
@@ -363,7 +363,7 @@ func TestPrefixMustBeOneHashPath(t *testing.T) {
 	})
 	t.Run("a branch inside the prefix", func(t *testing.T) {
 		s := newScene(t, 10)
-		s.promise(s.pay(0, 1, 1)) // the other branch's rival
+		s.promise(s.pay(0, 1, 1)) // competes with the other branch
 		rival := s.pay(0, 2, 1)
 		b := s.certified(s.pay(0, 1, 1, on(rival)))
 		s.refuses(s.pay(0, 1, 1, on(b)), NonceSeqTooHigh, "the payments before "+short(b.ID()))
@@ -376,8 +376,7 @@ func TestPrefixMustBeOneHashPath(t *testing.T) {
 	})
 }
 
-// The certified payment of a slot is its position, whatever this party
-// promised there.
+// The certified payment of a slot is its position, even if this party promised another one.
 func TestCertifiedPaymentBeatsOwnPromise(t *testing.T) {
 	s := newScene(t, 10)
 	mine := s.promise(s.pay(0, 1, 1))
@@ -414,7 +413,7 @@ func TestAtMost32PaymentsWaitForTheirQuorum(t *testing.T) {
 	above := s.promise(next)
 	next = s.pay(0, 1, 1, on(above))
 	s.refuses(next, NonceSeqTooHigh, "32 payments")
-	s.certified(txs[20]) // certifies those below with it
+	s.certified(txs[20]) // also certifies its predecessors
 	s.accepts(next)
 	s.mine(5, includes(txs[0]))
 	s.accepts(next)
@@ -433,7 +432,7 @@ func TestPositionsBelowNeedTimeToExecute(t *testing.T) {
 			next := s.pay(0, 1, 1, on(below), until(3_000))
 			s.mine(80)
 			s.me.now = 1_190
-			s.accepts(next) // exactly half of min_settle to go
+			s.accepts(next) // exactly half of min_settle remains
 			s.me.now = 1_191
 			s.refuses(next, TemporaryUnavailable, "below expires at 1200")
 			s.mine(11) // time 1191
@@ -522,8 +521,8 @@ func TestDecideAsksForWhatTheSnapshotLacks(t *testing.T) {
 	s.certified(grand, parent)
 	tx := s.pay(0, 3, 24, citing(parent))
 
-	// All that the payment itself names is asked for at once, what lies further
-	// back when that is read.
+	// All state that the payment itself refers to is requested at once. More distant dependencies are requested after
+	// that is read.
 	for _, want := range []NeedError{
 		{[]Lane{s.chain.lane(0), s.chain.lane(1)}, []Transfer{{usd, account(0), account(3)}}},
 		{[]Lane{s.chain.lane(2)}, nil},
@@ -540,11 +539,11 @@ func TestDecideAsksForWhatTheSnapshotLacks(t *testing.T) {
 		noError(t, s.chain.fill(s.me.snap, need))
 	}
 	_, err := s.me.ledger.Decide(tx, s.me.snap, s.me.now)
-	refused(t, err, InsufficientFunds, "10 units are spendable") // account 2 has nothing to give
+	refused(t, err, InsufficientFunds, "10 units are spendable") // account 2 has no funds
 }
 
-// What is refused without the chain's help costs no read, and in a lane that has
-// been read, neither does an equivocation: a payer can make those for free.
+// A refusal that needs no chain state causes no read. Neither does an equivocation in a lane that was already read,
+// because a payer can create those for free.
 func TestHopelessPaymentsAreRefusedWithoutReading(t *testing.T) {
 	s := newScene(t, 10, 10)
 	parent := s.certified(s.pay(1, 0, 5))
@@ -560,7 +559,6 @@ func TestHopelessPaymentsAreRefusedWithoutReading(t *testing.T) {
 	refused(t, err, Equivocation, "seq 0 is promised")
 }
 
-// tx0 is a plain payment of a scene.
 func tx0(s *scene) *Tx { return s.pay(0, 1, 5) }
 
 // ledgerCodes returns the codes of this package's own refusals. Package validator returns the others.
@@ -570,7 +568,7 @@ func ledgerCodes() []Code {
 	})
 }
 
-// Every code of section 4.6 has a cause, in parsing or in deciding.
+// Every code of section 4.6 can result from parsing or from a decision.
 func TestEveryCodeHasACause(t *testing.T) {
 	s := newScene(t, 10, 10)
 	decide := func(tx *Tx) error {

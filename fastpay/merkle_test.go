@@ -7,8 +7,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// slowRoot is the Merkle root by the words of section 1: hash pairs, promote an
-// odd last node.
+// slowRoot computes the Merkle root literally as section 1 defines it: hash pairs, and promote an odd last node.
 func slowRoot(level []common.Hash) common.Hash {
 	if len(level) == 1 {
 		return level[0]
@@ -20,7 +19,7 @@ func slowRoot(level []common.Hash) common.Hash {
 	return slowRoot(append(next, level...))
 }
 
-// slowPath is the path of place i by the words of section 1.
+// slowPath computes the path of leaf i literally as section 1 defines it.
 func slowPath(level []common.Hash, i int) []common.Hash {
 	path := []common.Hash{}
 	for w := len(level); w > 1; w = len(level) {
@@ -36,7 +35,7 @@ func slowPath(level []common.Hash, i int) []common.Hash {
 	return path
 }
 
-// batchSizes are all small batches, and the largest two.
+// batchSizes returns all small batch sizes and the largest two.
 func batchSizes() []int {
 	sizes := []int{MaxBatch - 1, MaxBatch}
 	for n := 1; n <= 40; n++ {
@@ -68,7 +67,7 @@ func TestMerkleTreeIsTheOneOfSection1(t *testing.T) {
 	}
 }
 
-// A path proves one payment at one place of a batch of one size.
+// A path proves only one payment, at one index, in a batch of one size.
 func TestMerklePathProvesNothingElse(t *testing.T) {
 	for _, n := range batchSizes() {
 		ids := ids(n)

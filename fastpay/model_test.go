@@ -14,8 +14,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// model is a chain of a test. It does to balances and nonces what Tempo does:
-// a transaction whose transfer fails still uses its slot.
+// model is a test chain. It treats balances and nonces as Tempo does: a transaction whose transfer fails still uses its
+// slot.
 type model struct {
 	n        *network
 	states   []modelState // by block number
@@ -27,7 +27,7 @@ type modelState struct {
 	block    Block
 	lanes    map[Lane]modelLane
 	outcomes []tx76.Outcome    // of this block
-	refused  map[Transfer]bool // by the payee's receive policy; not changed once it is there
+	refused  map[Transfer]bool // by the payee's receive policy; copied on write
 }
 
 // modelLane is an account's balance and its lane in one asset.
@@ -37,11 +37,10 @@ type modelLane struct {
 	last    *tx76.Outcome // of slot nonce-1
 }
 
-// effect is something that a block does.
+// effect is a state change in a block.
 type effect func(m *model, s *modelState) error
 
-// newModel returns a chain of one block at a time, on which account i has the
-// i-th balance in usd.
+// newModel returns a chain with one block at the given time, in which account i has the i-th balance in usd.
 func newModel(n *network, time uint64, balances ...uint64) *model {
 	m := &model{n: n, policies: make(map[Transfer]error)}
 	first := modelState{block: Block{Hash: blockHash(0, time), Time: time}, lanes: make(map[Lane]modelLane)}
@@ -56,10 +55,8 @@ func blockHash(number, salt uint64) common.Hash {
 	return crypto.Keccak256Hash(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, number), salt))
 }
 
-// lane is account i's lane in usd.
 func (m *model) lane(i int) Lane { return Lane{testChainID, usd, account(i)} }
 
-// head is the chain's newest block.
 func (m *model) head() Block { return m.states[len(m.states)-1].block }
 
 // mine adds a block some seconds after the newest one. It adds nothing if an
@@ -80,10 +77,10 @@ func (m *model) mine(seconds uint64, effects ...effect) error {
 	return nil
 }
 
-// drop takes back the blocks from a number on.
+// drop removes the blocks from a number on.
 func (m *model) drop(number uint64) { m.states = m.states[:number] }
 
-// use takes the next slot of a lane.
+// use consumes the next slot of a lane.
 func (s *modelState) use(m *model, l Lane, o tx76.Outcome) {
 	lane := s.lanes[l]
 	o.Sender, o.NonceKey, o.Nonce = l.Sender, l.NonceKey(m.n.c), lane.nonce
@@ -135,7 +132,7 @@ func includes(tx *Tx) effect {
 	}
 }
 
-// spends moves money out of an account by another key or nonce key.
+// spends moves money out of an account outside its lane.
 func spends(i int, amount uint64) effect {
 	return func(m *model, s *modelState) error {
 		if !s.move(m.lane(i), Lane{}, amount) {
@@ -145,7 +142,7 @@ func spends(i int, amount uint64) effect {
 	}
 }
 
-// refuses changes whether an account takes money from another one.
+// refuses sets whether a payee's receive policy refuses a payer.
 func refuses(payee, payer int, refused bool) effect {
 	return func(m *model, s *modelState) error {
 		s.refused = maps.Clone(s.refused)
@@ -157,7 +154,7 @@ func refuses(payee, payer int, refused bool) effect {
 	}
 }
 
-// claims pays the payee what the guard holds of a payment that it refused.
+// claims releases a refused payment from the guard to its payee.
 func claims(tx *Tx) effect {
 	return func(m *model, s *modelState) error {
 		if !s.move(Lane{}, Lane{tx.env.ChainID, tx.env.Asset, tx.env.Recipient}, tx.env.Amount.Uint64()) {
@@ -167,7 +164,7 @@ func claims(tx *Tx) effect {
 	}
 }
 
-// burns uses an account's next slot for something else.
+// burns uses an account's next slot for a foreign transaction.
 func burns(i int) effect {
 	return func(m *model, s *modelState) error {
 		s.use(m, m.lane(i), tx76.Outcome{TxHash: crypto.Keccak256Hash([]byte{byte(i)}, s.block.Hash[:]), Success: true})
@@ -175,16 +172,16 @@ func burns(i int) effect {
 	}
 }
 
-// snapshot is the chain at a block, with no lane read yet.
+// snapshot returns an empty snapshot of a block.
 func (m *model) snapshot(number uint64) *Snapshot { return NewSnapshot(m.states[number].block) }
 
-// account is a lane as a decision reads it at a block.
+// account returns a lane's state at a block.
 func (m *model) account(l Lane, number uint64) (Account, error) {
 	s := m.states[number].lanes[l]
 	return NewAccount(l, *uint256.NewInt(s.balance), s.nonce, s.last)
 }
 
-// fill reads into a snapshot what a decision asked for.
+// fill reads the state that a decision requested into a snapshot.
 func (m *model) fill(snap *Snapshot, need *NeedError) error {
 	for _, l := range need.Lanes {
 		a, err := m.account(l, snap.Block().Number)
@@ -203,26 +200,25 @@ func (m *model) fill(snap *Snapshot, need *NeedError) error {
 	return nil
 }
 
-// party is one peer that promises: its evidence, its promises and its node.
+// party is one peer that makes promises, with its evidence and its view of the chain.
 type party struct {
 	chain  *model
 	board  *Board
 	ledger *Ledger
 	snap   *Snapshot
 	now    uint64
-	// without says which rules the party leaves out: then the reference decides.
+	// without lists the rules that are switched off. If there are any, the reference implementation decides.
 	without rule
 }
 
-// roomyLimits are those of boards whose limits are not the point.
+// roomyLimits returns limits that do not interfere with a test.
 func roomyLimits() BoardLimits {
 	limits := DefaultBoardLimits()
 	limits.PerSlot = limits.Open
 	return limits
 }
 
-// newParty returns a peer without evidence whose node stands at the chain's
-// newest block.
+// newParty returns a peer without evidence, pinned to the chain's newest block.
 func newParty(m *model) *party {
 	board := NewBoard(m.n.Rules, roomyLimits())
 	p := &party{chain: m, board: board, ledger: NewLedger(board, m.n.c)}
@@ -236,8 +232,7 @@ func (p *party) pin(number uint64) {
 	p.now = p.snap.Block().Time
 }
 
-// answer repeats a question to the ledger until the snapshot holds all that it
-// needs.
+// answer calls ask, filling in the snapshot, until it no longer returns a NeedError.
 func answer[T any](p *party, ask func() (T, error)) (T, error) {
 	for {
 		out, err := ask()
@@ -269,7 +264,7 @@ func (p *party) decide(tx *Tx) (*Promise, error) {
 	return promise, err
 }
 
-// plan asks for the next payment of an account; amount 0 asks for funds alone.
+// plan plans an account's next payment. An amount of 0 requests only the funds.
 func (p *party) plan(i int, amount uint64) (Plan, error) {
 	var want *uint256.Int
 	if amount > 0 {
@@ -286,9 +281,8 @@ type scene struct {
 	me    *party
 }
 
-// newScene returns a scene in which account i has the i-th balance. The chain
-// stands 100 seconds after the start of the epoch; a payment that does not say
-// otherwise lives for another 900.
+// newScene returns a scene in which account i has the i-th balance. The chain time is 100 seconds after the start of
+// the epoch, and payments expire 900 seconds later by default.
 func newScene(t testing.TB, balances ...uint64) *scene {
 	t.Helper()
 	return newSceneOn(t, newNetwork4(t), balances...)
@@ -299,7 +293,6 @@ func newSceneOn(t testing.TB, n *network, balances ...uint64) *scene {
 	return &scene{n, t, m, newParty(m)}
 }
 
-// pay is a signed payment.
 func (s *scene) pay(from, to int, amount uint64, changes ...change) *Tx {
 	s.t.Helper()
 	return s.network.pay(s.t, from, to, amount, changes...)

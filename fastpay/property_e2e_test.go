@@ -11,7 +11,7 @@ import (
 
 var histories = flag.Int("histories", 100, "random histories per configuration of the property tests")
 
-// historyEvents must happen in the histories for them to show anything.
+// historyEvents are the events that the histories must cover to be meaningful.
 var historyEvents = []string{
 	"certified", "certified restarts", "certified above a restart", "certified on a pending prefix", "certified on a pending credit",
 	"several pending parents", "chains of credits", "cycles of credits", "counted parents included", "votes from different heights",
@@ -20,8 +20,8 @@ var historyEvents = []string{
 	"refused by the payee",
 }
 
-// I1, I2, I3, I4 and I10, and that no certified payment fails if those it
-// stands on are executed first: whatever members learn, and when.
+// Checks I1, I2, I3, I4 and I10 for any order and timing of deliveries, and that no certified payment fails if its
+// dependencies execute first.
 func TestInvariantsHoldInRandomHistories(t *testing.T) {
 	t.Parallel()
 	seen, ran := newCoverage(), 0
@@ -44,7 +44,7 @@ func TestInvariantsHoldInRandomHistories(t *testing.T) {
 		})
 	}
 	if ran < len(historyConfigs) {
-		return // some were not asked for: the coverage says nothing
+		return // only some histories ran, so the coverage is meaningless
 	}
 	for _, code := range ledgerCodes() {
 		t.Logf("%6d %s", seen.codes[code], code)

@@ -16,8 +16,8 @@ var historyConfigs = map[string]historyConfig{
 	"all votes signed":         {weights: equalWeights(4), byzantine: 1, signed: true, steps: 100},
 }
 
-// What a Board keeps up to date with each change, digests and buckets for one, is
-// what its payments make it after any history, at whoever has heard what.
+// After any history, each Board's incremental indexes, such as digests and buckets, equal those computed from its
+// payments.
 func TestIndexesFollowRandomHistories(t *testing.T) {
 	t.Parallel()
 	cfg := historyConfigs["foreign transactions"]
@@ -40,9 +40,8 @@ func TestIndexesFollowRandomHistories(t *testing.T) {
 	}
 }
 
-// The histories are strong enough to find each loss of section 9 that a rule of
-// signing prevents: with the rule off, an adversary of the right manner breaks
-// an invariant.
+// The histories are strong enough to find each loss of section 9 that a voting rule prevents: with the rule off, an
+// adversary with the right strategy breaks an invariant.
 func TestHistoriesFindTheLossOfEachMissingRule(t *testing.T) {
 	t.Parallel()
 	patient := strategy{focus: 100, asks: 70, greedy: 100, frugal: 80, gossip: 25, newest: 100, blocks: 3, settles: 1}

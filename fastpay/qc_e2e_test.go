@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// The largest committee of equal members whose batches are full makes the largest
-// QCs: they are read back, by themselves and in a promise, which a party must be able
-// to read when it starts again.
+// The largest QC comes from the largest committee, with equal weights and full batches. It must be parseable on its own
+// and inside a promise, which a party reads when it restarts.
 func TestLargestQC(t *testing.T) {
 	n := newNetwork(t, equalWeights(MaxMembers)...)
 	tx := n.pay(t, 0, 1, 50, func(e *Envelope) {
@@ -18,7 +17,7 @@ func TestLargestQC(t *testing.T) {
 		e.Amount.SetAllOne().Rsh(&e.Amount, 128)
 		e.Note = id(7)
 	})
-	// The batches are alike, so that one tree serves all.
+	// The batches are identical, so one tree serves all.
 	batch := append(ids(MaxBatch-1), tx.ID())
 	root, err := BatchRoot(batch)
 	noError(t, err)
@@ -44,7 +43,7 @@ func TestLargestQC(t *testing.T) {
 	noError(t, err)
 	equal(t, "QCs of the promise", len(promise.QCs), 1)
 
-	// Every member's certificate may be in one, and the payer's signature be longer.
+	// A QC may also contain every validator's certificate, and a longer payer signature.
 	all := qcOf(n.c, tx.Encode(), votes...)
 	t.Logf("%d bytes for a quorum, %d for all members", len(qc.Encode()), len(all))
 	if worst := len(all) + maxSignature; worst > MaxQCSize {

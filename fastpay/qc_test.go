@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// qcOf spells a QC that no constructor would make.
+// qcOf encodes a QC without any checks.
 func qcOf(c *Committee, tx []byte, certificates ...*Certificate) []byte {
 	body := qcBody{CommitteeID: c.ID(), Tx: tx}
 	for _, cert := range certificates {
@@ -85,8 +85,7 @@ func TestQCRefusals(t *testing.T) {
 	})
 }
 
-// The quorum comes from the committee and weighs members, it does not count
-// them.
+// The quorum comes from the committee, and depends on the signers' weight, not their number.
 func TestQCWeighsItsSigners(t *testing.T) {
 	n := newNetwork(t, 10, 1, 1, 1, 1)
 	equal(t, "quorum", n.c.Quorum(), 10)
@@ -147,8 +146,7 @@ func TestNewQCIgnoresForeignVotesAndNeedsAQuorum(t *testing.T) {
 	}
 }
 
-// I6: of all lists of certificates, exactly those are accepted that ascend,
-// verify, and weigh a quorum.
+// I6: a list of certificates is accepted if and only if it is ascending, verifies, and has a quorum's weight.
 func TestQCIsAcceptedOnlyFromADistinctQuorumOfItsCommittee(t *testing.T) {
 	rng := rand.New(rand.NewPCG(6, 6))
 	for _, weights := range [][]uint64{equalWeights(4), {3, 1, 1, 1, 2}, equalWeights(7)} {
@@ -195,7 +193,7 @@ func TestQCIsAcceptedOnlyFromADistinctQuorumOfItsCommittee(t *testing.T) {
 	}
 }
 
-// Whoever changes a byte of a QC holds nothing.
+// Changing any byte of a QC makes it invalid.
 func TestEveryByteOfAQCCounts(t *testing.T) {
 	n := newNetwork(t, 1)
 	qc := n.qc(t, n.pay(t, 0, 1, 50))

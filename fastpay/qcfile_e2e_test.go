@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// A file that differs in one bit anywhere, in its bytes or in what it says, is
-// refused.
+// A file is refused if any bit is flipped, in the encoded QC or in the view.
 func TestEveryFlippedBitOfAQCFileIsRefused(t *testing.T) {
 	t.Parallel()
 	n := newNetwork(t, 1)

@@ -9,7 +9,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// qcFile is the QC file of a payment as [QC.File] gives it.
+// qcFile returns a QC and its file.
 func qcFile(t testing.TB, n *network) (*QC, []byte) {
 	t.Helper()
 	qc := n.qc(t, n.pay(t, 0, 1, 50, citingIDs(1), noted(7)))

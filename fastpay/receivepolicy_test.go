@@ -7,7 +7,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// A payee that refuses money gets no certificate for it, and one that takes it again does.
+// A payment gets no vote while its payee refuses it, and gets one when the payee accepts it again.
 func TestRefusedPaymentGetsNoVote(t *testing.T) {
 	s := newScene(t, 10, 10)
 	s.mine(5, refuses(1, 0, true))
@@ -18,7 +18,7 @@ func TestRefusedPaymentGetsNoVote(t *testing.T) {
 	s.accepts(tx)
 }
 
-// A certified payment that its payee has come to refuse funds nothing, wherever it is cited.
+// A certified payment that its payee now refuses funds nothing, wherever it is cited.
 func TestRefusedCreditCountsZero(t *testing.T) {
 	s := newScene(t, 10, 10)
 	parent := s.certified(s.pay(1, 0, 7))
@@ -32,8 +32,8 @@ func TestRefusedCreditCountsZero(t *testing.T) {
 	fundsAre(t, s.planned(0).Funds, 10, 0, 12, -2)
 }
 
-// What the chain has kept from a payee is no credit, also once the payee has claimed it: then
-// the balance has it.
+// A payment that the chain has withheld from its payee is not a credit. That stays true after the payee has claimed it,
+// because it is then in the balance.
 func TestBlockedPaymentIsNoCredit(t *testing.T) {
 	s := newScene(t, 10, 10)
 	parent := s.certified(s.pay(1, 0, 7))
@@ -43,8 +43,8 @@ func TestBlockedPaymentIsNoCredit(t *testing.T) {
 	s.accepts(s.pay(0, 2, 17, citing(parent)))
 }
 
-// A payee refuses, spends the money on, and then claims it: the chain says of the first payment
-// who can claim, and of the second what it lacked.
+// A payee refuses a payment, spends its money, and then claims it. The first payment's evidence names the claimant, and
+// the second's names the missing parent.
 func TestStageOfARefusedPayment(t *testing.T) {
 	s := newScene(t, 10)
 	first := s.certified(s.pay(0, 1, 10))
@@ -69,7 +69,7 @@ func TestStageOfARefusedPayment(t *testing.T) {
 	equal(t, "steps to the root", len(steps), 2)
 	equal(t, "root", steps[1].ID, first.ID())
 
-	// What the log keeps of it is the same.
+	// The evidence is the same after restoring from the log.
 	again := NewBoard(s.Rules, roomyLimits())
 	for dump := s.me.board.NewDump(); ; {
 		log, more := dump.Next(nil, 10)
@@ -83,8 +83,8 @@ func TestStageOfARefusedPayment(t *testing.T) {
 	equal(t, "evidence after a restart", kept, want)
 }
 
-// Only a transfer that is the payment's in all is the payment; and whoever ran out of gas is told
-// so, whatever else it lacked.
+// A refused transfer counts as the payment only if every field matches. Running out of gas is reported before any other
+// cause.
 func TestEvidenceOfOtherRefusals(t *testing.T) {
 	s := newScene(t, 10)
 	tx := s.pay(0, 1, 10)
@@ -109,7 +109,7 @@ func TestEvidenceOfOtherRefusals(t *testing.T) {
 	}
 }
 
-// A policy that changes is asked about again for those whom it concerns, and for nobody else.
+// A policy change causes new reads only for the accounts that it concerns.
 func TestPoliciesOfOthersStand(t *testing.T) {
 	s := newScene(t, 10)
 	transfer := func(from, to int) Transfer { return Transfer{usd, account(from), account(to)} }

@@ -8,13 +8,13 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// reference decides by the words of sections 4.1 to 4.5: it walks all of a lane and of what
-// that cites, for every payment anew. [Ledger] must say the same, which each decision of
-// the tests compares. Its rules can be switched off, to show the loss that each prevents.
+// reference implements sections 4.1 to 4.5 literally: for every payment it walks the whole lane and all of its
+// citations again. Every decision in the tests checks that [Ledger] agrees with it. Its rules can be switched off to
+// show the loss that each prevents.
 type reference struct {
 	board     *Board
 	committee *Committee
-	ledger    *Ledger // whose promises count
+	ledger    *Ledger // provides the promises
 	without   rule
 }
 
@@ -22,13 +22,13 @@ type reference struct {
 type rule uint8
 
 const (
-	ruleLink     rule = 1 << iota // 9c: prev names the position below
+	ruleLink     rule = 1 << iota // 9c: prev names the previous position
 	rulePrefix                    // 9d: the whole prefix is known
 	ruleExecuted                  // 9e: an executed credit counts 0
 	ruleVoid                      // 9f: a newer generation voids the older ones
-	ruleMargin                    // 9f again: what is pending below can still execute
-	ruleTogether                  // 9l: void together or not at all
-	ruleLane                      // 9a: an account has one lane; the test that needs it off makes others
+	ruleMargin                    // 9f again: pending predecessors can still execute
+	ruleTogether                  // 9l: payments are voided together or not at all
+	ruleLane                      // 9a: an account has one lane; the test that switches this off creates others
 )
 
 // off reports whether any of the rules is switched off.
@@ -61,7 +61,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 	if err := l.checkTimes(tx, lane, prefix, snap, now); err != nil {
 		return err
 	}
-	// Only now: what the rules above refuse must not cost the node a call.
+	// This comes last so that a payment which the rules above refuse causes no calls to the chain node.
 	if err := e.collectNeeds(tx); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 	return e.checkFee(tx, l.committee.Fees())
 }
 
-// checkFee is rule 8.
+// checkFee applies rule 8.
 func (e *refEvaluation) checkFee(tx *Tx, fees Fees) error {
 	required := fees.Base.Uint64() + fees.Surcharge.Uint64()
 	if tx.env.Fee.Uint64() < required && !tx.env.Payout && (tx.env.Seq > 0 || e.committee.LaneKind() == VaultLane) {
@@ -92,8 +92,7 @@ func (e *refEvaluation) checkFee(tx *Tx, fees Fees) error {
 	return nil
 }
 
-// refView is a lane from the pinned nonce N up: what this party promised and
-// what is certified there.
+// refView holds a lane's promised and certified payments from the pinned nonce N up.
 type refView struct {
 	nonce     uint64
 	promised  []*Tx            // own promises at slots >= N
@@ -127,9 +126,8 @@ func (l *reference) view(laneID common.Hash, nonce uint64) *refView {
 	return v
 }
 
-// position is position(k) for k >= N among the generations from floor up: the
-// certified payment of the highest generation, else the own promise of the
-// highest generation, else nil.
+// position returns position(k) for k >= N among the generations from floor up: the certified payment of the highest
+// generation, else the own promise of the highest generation, else nil.
 func (v *refView) position(k, floor uint64) *Tx {
 	var best *Tx
 	tie := false
@@ -147,15 +145,15 @@ func (v *refView) position(k, floor uint64) *Tx {
 		}
 	}
 	if tie {
-		return nil // a block decides
+		return nil // the next block resolves the tie
 	}
 	return best
 }
 
-// checkGeneration is rule 3 with section 4.5.
+// checkGeneration applies rule 3 and section 4.5.
 func (l *reference) checkGeneration(tx *Tx, v *refView, account Account) error {
 	r := tx.env.Restart
-	var refusal error // one for good if there is any
+	var refusal error // a permanent refusal wins
 	for _, set := range [][]*Tx{v.promised, v.certified} {
 		for _, old := range set {
 			if old.env.Restart < r && old.env.ValidBefore > r && !(l.off(ruleTogether) && old.env.Seq != tx.env.Seq) && (refusal == nil || old.env.Seq >= tx.env.Seq) {
@@ -186,7 +184,7 @@ func (l *reference) checkGeneration(tx *Tx, v *refView, account Account) error {
 	return nil
 }
 
-// checkSlot is rule 4, and section 4.5 for a payment that opens a generation.
+// checkSlot applies rule 4, and section 4.5 to a payment that opens a generation.
 func (l *reference) checkSlot(tx *Tx, v *refView) error {
 	for _, other := range v.slots[tx.env.Seq] {
 		if other.id == tx.id || other.env.Restart < tx.env.Restart {
@@ -207,8 +205,7 @@ func (l *reference) checkSlot(tx *Tx, v *refView) error {
 	return nil
 }
 
-// checkPrefix is rule 5. It returns the pending positions below the payment, by
-// slot.
+// checkPrefix applies rule 5. It returns the pending positions before the payment, ordered by slot.
 func (l *reference) checkPrefix(tx *Tx, v *refView, account Account) ([]*Tx, error) {
 	k := tx.env.Seq
 	if k == account.Nonce {
@@ -243,7 +240,7 @@ func (l *reference) checkPrefix(tx *Tx, v *refView, account Account) ([]*Tx, err
 	}
 }
 
-// checkTimes is rule 6 but for the credits.
+// checkTimes applies rule 6, except for the part about credits.
 func (l *reference) checkTimes(tx *Tx, v *refView, prefix []*Tx, snap *Snapshot, now uint64) error {
 	base := v.nonce
 	for _, c := range v.certified {
@@ -277,7 +274,7 @@ func (l *reference) checkTimes(tx *Tx, v *refView, prefix []*Tx, snap *Snapshot,
 	return nil
 }
 
-// reckoning computes what an account may spend at one block (section 4.3).
+// refEvaluation computes an account's funds at one block (section 4.3).
 type refEvaluation struct {
 	board     *Board
 	committee *Committee
@@ -289,11 +286,11 @@ type refEvaluation struct {
 	needTransfers []Transfer
 }
 
-// credit is what a cited payment is worth at the block.
+// credit is the evaluation of a cited payment at the block.
 type credit struct {
 	rec    *record
 	state  creditState
-	expiry uint64 // effective: the least valid_before on its pending path
+	expiry uint64 // effective expiry: the earliest valid_before on its pending path
 	depth  int    // longest chain of pending credits that ends here
 }
 
@@ -305,7 +302,6 @@ func newRefEvaluation(b *Board, c *Committee, snap *Snapshot, without rule) *ref
 	}
 }
 
-// account reads a lane from the snapshot, or notes that it is needed.
 func (e *refEvaluation) account(l Lane) (Account, bool) {
 	id := l.ID()
 	a, ok := e.snap.Account(id)
@@ -315,7 +311,6 @@ func (e *refEvaluation) account(l Lane) (Account, bool) {
 	return a, ok
 }
 
-// needs returns what was missing, or nil.
 func (e *refEvaluation) needs() error {
 	if len(e.needLanes) == 0 && e.needTransfers == nil {
 		return nil
@@ -327,9 +322,7 @@ func (e *refEvaluation) needs() error {
 	return need
 }
 
-// anticipate reports everything at once that the snapshot surely lacks for a
-// payment: its lane, the lanes of the parents that are known, the policy. What
-// lies further back shows when those are read.
+// collectNeeds reports at once all state that the decision is sure to need and the snapshot lacks.
 func (e *refEvaluation) collectNeeds(tx *Tx) error {
 	e.account(tx.Lane())
 	for _, id := range tx.env.Parents {
@@ -341,8 +334,7 @@ func (e *refEvaluation) collectNeeds(tx *Tx) error {
 	return e.needs()
 }
 
-// checkFunds is rule 7 and the part of rule 6 that concerns credits: avail
-// covers the amount.
+// checkFunds applies rule 7 and the part of rule 6 about credits.
 func (e *refEvaluation) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64) error {
 	counted, rest := e.balance(append(prefix[:len(prefix):len(prefix)], tx), account)
 	if err := e.needs(); err != nil {
@@ -367,7 +359,7 @@ func (e *refEvaluation) checkFunds(tx *Tx, prefix []*Tx, account Account, now ui
 	return nil
 }
 
-// checkParent refuses a payment that cites what cannot fund it, or cannot yet.
+// checkParent refuses a payment if a cited payment cannot fund it, or cannot fund it yet.
 func (e *refEvaluation) checkParent(tx *Tx, c *credit, id ID) error {
 	if c.state == creditUnknown {
 		return refuse(MissingParentQC, "parent %s: its QC is not known here", short(id))
@@ -464,9 +456,8 @@ func (e *refEvaluation) evaluate(c *credit, id ID) creditState {
 	return creditPending
 }
 
-// pendingPath follows prev from a payment down to the lane's nonce. It returns
-// the payments from the bottom up, and whether the lowest one stands on exactly
-// what the chain has there, on the lane's genesis, or on a restart.
+// pendingPath follows prev from a payment down to the lane's nonce. It returns the payments from the bottom up, and
+// whether the lowest one follows the chain's last position, the lane's genesis or a restart.
 func (e *refEvaluation) pendingPath(rec *record, account Account) (path []*Tx, linked bool) {
 	lane := rec.lane
 	for at := rec; ; {
@@ -489,8 +480,7 @@ func (e *refEvaluation) pendingPath(rec *record, account Account) (path []*Tx, l
 	return path, linked
 }
 
-// policy reads from the snapshot whether the token lets the sender pay the
-// recipient, or notes that it is needed.
+// policy returns why the token forbids the transfer, or records that the answer is needed.
 func (e *refEvaluation) policy(tx *Tx) (refusal error, known bool) {
 	transfers := []Transfer{{tx.env.Asset, tx.env.Sender, tx.env.Recipient}}
 	if sponsor := e.committee.FeeRecipient(tx.Lane()); sponsor != (common.Address{}) && !tx.env.Fee.IsZero() {
@@ -509,7 +499,7 @@ func (e *refEvaluation) policy(tx *Tx) (refusal error, known bool) {
 	return refusal, known
 }
 
-// checkPolicy is the last part of rule 7.
+// checkPolicy applies the last part of rule 7.
 func (e *refEvaluation) checkPolicy(tx *Tx) error {
 	refusal, known := e.policy(tx)
 	if !known {
@@ -518,8 +508,8 @@ func (e *refEvaluation) checkPolicy(tx *Tx) error {
 	return policyError(refusal)
 }
 
-// agrees reports whether a decision is the reference's. The ledger looks at one payment of
-// each generation, so that it may refuse for now what another one refuses for good.
+// agrees reports whether a decision matches the reference's. The ledger examines only one payment per generation, so
+// its refusal may be temporary where the reference's is permanent.
 func agrees(decision, reference error) bool {
 	var a, b *NeedError
 	if errors.As(decision, &a) || errors.As(reference, &b) {

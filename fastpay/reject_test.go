@@ -40,7 +40,7 @@ func TestEveryCodeHasAClassAndIsListed(t *testing.T) {
 	}
 }
 
-// sentinels are what the package's sources declare.
+// sentinels lists the errors that the package's sources declare.
 type sentinels struct {
 	codes  map[string]bool // values of the Code constants
 	errors map[string]bool // names of the error variables
@@ -73,7 +73,7 @@ func declaredSentinels(t *testing.T) sentinels {
 	return out
 }
 
-// Only what can never be valid may cost a sender score.
+// Only a message that can never be valid may lower its sender's score.
 func TestOnlyPermanentFaultsAreRejectedByGossip(t *testing.T) {
 	reject := map[Code]bool{InvalidFormat: true, WrongChain: true, InvalidParentQC: true}
 	retry := map[Code]bool{ReceivePolicy: true, NonceSeqTooHigh: true, InsufficientFunds: true, MissingParentQC: true, TemporaryUnavailable: true,
@@ -113,7 +113,7 @@ func TestVerdictNames(t *testing.T) {
 	}
 }
 
-// A validator that will never know says so: waiting does not help.
+// A validator can mark a refusal as permanent if waiting will not help.
 func TestLastingRefusalIsNotRetried(t *testing.T) {
 	err := Lasting(fmt.Errorf("%w: the receipt is gone", TemporaryUnavailable))
 	equal(t, "code", RejectOf(err).Code, TemporaryUnavailable)

@@ -19,8 +19,7 @@ func TestStagesRiseAndEnd(t *testing.T) {
 	}
 }
 
-// TestTheTableOfStagesIsWhole walks the table: each stage is there once and tells people what it is
-// worth, and what one column says fits the others.
+// Each stage is in the table once, has a guarantee with an explanation, and has consistent properties.
 func TestTheTableOfStagesIsWhole(t *testing.T) {
 	seen := make(map[Stage]bool)
 	for i, row := range stages {

@@ -9,12 +9,12 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// TestNobodyIsOvertaken: whatever a member has seen, and however long its node or its clock stood still, it votes
-// for nothing that lives on when the successor takes office. Each rule is then switched off, and something does.
+// A validator never votes for a payment that is still valid when the successor becomes active, however long its node or
+// its clock has stalled. The test then switches off each rule and finds such a vote.
 func TestNobodyIsOvertaken(t *testing.T) {
 	const chosenAt, step = 10_000, 500
 	n := newNetwork4(t)
-	// votes reports whether a member that has read the chain up to a time votes for a payment.
+	// votes reports whether a validator that has read the chain up to a time votes for a payment.
 	votes := func(read, now, start, expiry uint64, without string) bool {
 		cfg, last := n.cfg, n.c
 		cfg.Committees = []*Committee{last}
@@ -25,7 +25,7 @@ func TestNobodyIsOvertaken(t *testing.T) {
 		}
 		block := Block{Number: read, Hash: common.Hash{1}, Time: read}
 		if without == "R1" {
-			block.Time = now // its own clock decides
+			block.Time = now // it relies on its own clock
 		}
 		snap := NewSnapshot(block)
 		tx := unsigned(n.envelope(0, 1, 1, until(expiry)))

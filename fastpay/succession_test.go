@@ -9,7 +9,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// electorate is a committee of four with sponsors, and what is proposed for its successor.
+// electorate is a committee of four with sponsors, and the proposals for its successor.
 type electorate struct {
 	t        *testing.T
 	c        *Committee
@@ -29,12 +29,13 @@ func newElectorate(t *testing.T) *electorate {
 	return e
 }
 
-// newcomer is the vote key of a member that is new, and its sponsor.
+// newcomer returns the vote key and sponsor of a new validator.
 func newcomer(i int) (ed25519.PrivateKey, common.Address) {
 	return voteKey(100 + i), common.Address{0x80, byte(i)}
 }
 
-// draft is a committee from a time on: the members that stay, by signer index, and some newcomers.
+// draft returns a committee that starts at the given time, with the remaining validators (by signer index) and some
+// newcomers.
 func (e *electorate) draft(start uint64, stay []int, newcomers ...int) (*Committee, []Seat) {
 	var all []Member
 	seats := make(map[[32]byte]Seat)
@@ -60,14 +61,14 @@ func (e *electorate) draft(start uint64, stay []int, newcomers ...int) (*Committ
 	return next, out
 }
 
-// signed is what a member proposes.
+// signed returns a proposal that a validator has signed.
 func (e *electorate) signed(by int, next *Committee, seats []Seat) []byte {
 	content := ProposalContent(e.c, next, seats)
 	digest := ProposalDigest(content)
 	return NewProposal(content, by, ed25519.Sign(e.keys[by], digest[:]))
 }
 
-// propose has member 0 propose a committee.
+// propose makes validator 0 propose a committee.
 func (e *electorate) propose(start uint64, stay []int, newcomers ...int) *Proposal {
 	next, seats := e.draft(start, stay, newcomers...)
 	p, err := e.c.ParseProposal(e.signed(0, next, seats), e.sponsors)
@@ -76,7 +77,7 @@ func (e *electorate) propose(start uint64, stay []int, newcomers ...int) *Propos
 	return p
 }
 
-// approve is what some members' sponsors log.
+// approve returns the approvals of some validators' sponsors.
 func (e *electorate) approve(p *Proposal, by ...int) (out []Approval) {
 	for _, i := range by {
 		out = append(out, Approval{e.sponsors[i], p.Hash()})
@@ -159,7 +160,7 @@ func TestElection(t *testing.T) {
 	}
 }
 
-// A member that does not know what was approved takes in nothing: it must not decide by that block.
+// A validator that does not know an approved proposal must not process that block or base decisions on it.
 func TestElectionWaitsForAnUnknownProposal(t *testing.T) {
 	e := newElectorate(t)
 	p := e.propose(50_000, []int{0, 1, 2, 3})
@@ -176,7 +177,7 @@ func TestElectionWaitsForAnUnknownProposal(t *testing.T) {
 	}
 }
 
-// Whoever pays for many approvals drives out no member's.
+// Any number of approvals from outsiders cannot displace a validator's approval.
 func TestStrangersDriveNoMemberOut(t *testing.T) {
 	e := newElectorate(t)
 	p := e.propose(50_000, []int{0, 1, 2, 3})
@@ -234,7 +235,6 @@ func TestProposalRefusals(t *testing.T) {
 	}
 }
 
-// with is a committee with another epoch and start.
 func withEpoch(c *Committee, epoch, start uint64) *Committee {
 	next, err := NewCommittee(c.ChainID(), epoch, start, c.End(), c.LaneKind(), c.body.Members)
 	if err != nil {
@@ -243,7 +243,7 @@ func withEpoch(c *Committee, epoch, start uint64) *Committee {
 	return next
 }
 
-// words are what some members say of a proposal.
+// votes returns some validators' succession votes for a proposal.
 func (e *electorate) votes(p *Proposal, by ...int) (out []Word) {
 	for _, i := range by {
 		digest := SuccessionDigest(e.c.ID(), p.Hash())
@@ -252,7 +252,7 @@ func (e *electorate) votes(p *Proposal, by ...int) (out []Word) {
 	return out
 }
 
-// Whoever knows the one committee can verify the next, and nothing else makes one.
+// The previous committee suffices to verify a succession, and only its quorum can create one.
 func TestSuccessionNeedsAQuorumOfItsPredecessor(t *testing.T) {
 	e := newElectorate(t)
 	p := e.propose(50_000, []int{0, 1, 2}, 0)
@@ -287,8 +287,8 @@ func TestSuccessionNeedsAQuorumOfItsPredecessor(t *testing.T) {
 	}
 }
 
-// What a wallet has signed for one committee keeps its slot from the next one until it is dead: anybody can have it
-// executed, and what is certified for the slot meanwhile would be void.
+// A payment that was signed for one committee blocks its slot under the next committee until it expires. Anybody can
+// have it executed, which would void a payment certified for that slot in the meantime.
 func TestASlotWaitsForThePaymentOfAnotherCommittee(t *testing.T) {
 	s := newScene(t, 10)
 	tx := s.promise(s.pay(0, 1, 1, until(epochStart+500)))
@@ -305,7 +305,7 @@ func TestASlotWaitsForThePaymentOfAnotherCommittee(t *testing.T) {
 	equal(t, "seq", got.Seq, 0)
 }
 
-// Members sign for a successor from its start on. If approvals counted after that, they could sign for two.
+// Validators sign for a successor from its start on. If later approvals counted, they could sign for two successors.
 func TestAChoiceIsFinalOnceItsOfficeHasBegun(t *testing.T) {
 	const start = 50_000
 	e, all := newElectorate(t), []int{0, 1, 2, 3}

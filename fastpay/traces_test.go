@@ -6,7 +6,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// The members of a trial: three honest ones, and one that signs everything.
+// The validators of a trial: three honest ones, and one that signs everything.
 const (
 	memberA = iota
 	memberB
@@ -14,8 +14,8 @@ const (
 	memberZ
 )
 
-// trial is a committee of four, each honest member with its own evidence. What
-// a member learns, and when, is for the adversary to choose.
+// trial is a committee of four in which each honest validator has its own evidence. The adversary chooses which
+// evidence each one receives, and when.
 type trial struct {
 	*network
 	t       testing.TB
@@ -37,7 +37,7 @@ func newTrial(t testing.TB, without rule, balances ...uint64) *trial {
 	return x
 }
 
-// offer asks members to vote for a payment and returns it.
+// offer asks validators to vote for a payment, and returns it.
 func (x *trial) offer(tx *Tx, members ...int) *Tx {
 	x.t.Helper()
 	x.txs[tx.ID()] = tx
@@ -53,12 +53,12 @@ func (x *trial) offer(tx *Tx, members ...int) *Tx {
 	return tx
 }
 
-// certified reports whether the votes for a payment, z's included, make a QC.
+// certified reports whether the votes for a payment, including z's, form a QC.
 func (x *trial) certified(tx *Tx) bool {
 	return uint64(len(x.votes[tx.ID()]))+1 >= x.c.Quorum()
 }
 
-// learn gives members the QC of a payment, if there is one.
+// learn gives validators the QC of a payment, if there is one.
 func (x *trial) learn(tx *Tx, members ...int) {
 	x.t.Helper()
 	qc := NewQC(x.c, tx, x.network.votes(x.t, tx, append(x.votes[tx.ID()], memberZ)...))
@@ -72,7 +72,7 @@ func (x *trial) learn(tx *Tx, members ...int) {
 	}
 }
 
-// mine adds a block and moves all members to it.
+// mine adds a block and pins all validators to it.
 func (x *trial) mine(seconds uint64, effects ...effect) {
 	x.t.Helper()
 	noError(x.t, x.chain.mine(seconds, effects...))
@@ -81,8 +81,7 @@ func (x *trial) mine(seconds uint64, effects ...effect) {
 	}
 }
 
-// committed is the sum of account 0's certified payments that the chain has
-// executed or still would: what I1 bounds.
+// committed returns the sum of account 0's certified payments that have executed or still can. I1 bounds this sum.
 func (x *trial) committed() uint64 {
 	now, nonce := x.chain.head().Time, x.chain.states[len(x.chain.states)-1].lanes[x.chain.lane(0)].nonce
 	var sum uint64
@@ -95,25 +94,25 @@ func (x *trial) committed() uint64 {
 	return sum
 }
 
-// pay is a payment of account 0.
+// pay returns a payment from account 0.
 func (x *trial) pay(to int, amount uint64, changes ...change) *Tx {
 	x.t.Helper()
 	return x.network.pay(x.t, 0, to, amount, changes...)
 }
 
-// traces are the losses of section 9 that a rule of signing prevents.
+// traces are the losses of section 9 that a voting rule prevents.
 var traces = []struct {
 	name     string
 	without  rule
 	balances []uint64
-	inflow   uint64 // what account 0 ever had
-	loss     uint64 // what is certified without the rule
+	inflow   uint64 // account 0's total inflow
+	loss     uint64 // the sum that is certified without the rule
 	play     func(x *trial)
 }{
 	{
 		name: "9c predecessor not named", without: ruleLink, balances: []uint64{10}, inflow: 10, loss: 12,
 		play: func(x *trial) {
-			// Each member holds one small rival that the others do not have.
+			// Each validator has one small rival payment that the others lack.
 			a0 := x.offer(x.pay(1, 4), memberA, memberB)
 			x.offer(x.pay(2, 1), memberC)
 			a1 := x.offer(x.pay(1, 4, on(a0)), memberB, memberC)
@@ -180,8 +179,7 @@ func TestTracesOfSection9CertifyNoMoreThanTheInflow(t *testing.T) {
 	}
 }
 
-// Each trace is an attack: with its rule switched off, the same steps certify
-// more than there is.
+// Each trace is an attack: with its rule switched off, the same steps certify more than the account has.
 func TestTracesOfSection9LoseWithoutTheirRule(t *testing.T) {
 	for _, trace := range traces {
 		t.Run(trace.name, func(t *testing.T) {
@@ -193,7 +191,7 @@ func TestTracesOfSection9LoseWithoutTheirRule(t *testing.T) {
 	}
 }
 
-// Two rules stand against 9f, and each suffices.
+// Two rules prevent 9f, and each suffices.
 func TestVoidPositionsAreRefusedTwice(t *testing.T) {
 	for _, trace := range traces {
 		if trace.without != ruleVoid|ruleMargin {
@@ -210,8 +208,8 @@ func TestVoidPositionsAreRefusedTwice(t *testing.T) {
 	t.Error("vacuous: no trace needs both rules off")
 }
 
-// 9a: with several lanes per account, the members sign two of three payments
-// each, and all three get a quorum. With one lane all three are for one slot.
+// 9a: with several lanes per account, each validator signs two of three payments, and all three get a quorum. With one
+// lane, all three compete for one slot.
 func TestOneLanePerAccountBoundsWhatIsCertified(t *testing.T) {
 	play := func(x *trial, laneOf func(i int, tx *Tx) common.Hash) {
 		for i, members := range [][]int{{memberA, memberB}, {memberB, memberC}, {memberA, memberC}} {

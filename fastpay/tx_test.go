@@ -18,7 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// passkey is an account whose key is on the curve of browsers and phones.
+// passkey is an account with a P-256 key.
 type passkey struct{ *ecdsa.PrivateKey }
 
 func newPasskey(t testing.TB) passkey {
@@ -28,7 +28,7 @@ func newPasskey(t testing.TB) passkey {
 	return passkey{key}
 }
 
-// public is x ‖ y.
+// public returns x ‖ y.
 func (k passkey) public() []byte {
 	point, err := k.PublicKey.Bytes()
 	if err != nil {
@@ -54,13 +54,13 @@ func (k passkey) sign(t testing.TB, digest []byte, high bool) []byte {
 	return append(out, k.public()...)
 }
 
-// p256 is a signature of kind P256.
+// p256 returns a signature of kind P256.
 func (k passkey) p256(t testing.TB, hash common.Hash, high bool) []byte {
 	t.Helper()
 	return append(append([]byte{1}, k.sign(t, hash[:], high)...), 0)
 }
 
-// webAuthn is a passkey's assertion over hash.
+// webAuthn returns a passkey's assertion over hash.
 func (k passkey) webAuthn(t testing.TB, hash common.Hash) []byte {
 	t.Helper()
 	authData := make([]byte, 37)
@@ -73,7 +73,7 @@ func (k passkey) webAuthn(t testing.TB, hash common.Hash) []byte {
 	return append(sig, k.sign(t, digest[:], false)...)
 }
 
-// withSignature is the FastPayTx of an envelope with any signature.
+// withSignature encodes a FastPayTx with any signature.
 func withSignature(e Envelope, sig []byte) []byte { return encode(&txBody{e, sig}) }
 
 func TestPayerMaySignWithAnyOfThreeKinds(t *testing.T) {
@@ -103,7 +103,7 @@ func TestPayerMaySignWithAnyOfThreeKinds(t *testing.T) {
 	}
 }
 
-// Several valid signatures of one envelope are one payment and no equivocation.
+// Several valid signatures of one envelope are the same payment, not an equivocation.
 func TestSignaturesOfOneEnvelopeAreInterchangeable(t *testing.T) {
 	n := newNetwork4(t)
 	key := newPasskey(t)
@@ -175,8 +175,7 @@ func TestPayerSignatureRefusals(t *testing.T) {
 	})
 }
 
-// One signature binds every field: whatever a relay changes, it no longer
-// verifies as the sender's.
+// The signature covers every field: after any change it no longer verifies as the sender's.
 func TestSignatureBindsEveryField(t *testing.T) {
 	n := newNetwork4(t)
 	base := n.envelope(0, 1, 50, citingIDs(2), func(e *Envelope) { e.Restart = 5 })

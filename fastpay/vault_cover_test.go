@@ -8,7 +8,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// payee is a Board in a vault, whose chain and node a test plays.
+// payee is a Board in a vault network, for which the test plays the chain node.
 type payee struct {
 	*Board
 	t    *testing.T
@@ -37,7 +37,7 @@ func (p payee) block(seconds uint64, txs ...*Tx) {
 	p.ApplyChain(view)
 }
 
-// answer tells what the payer of a payment holds, which the Board must have asked.
+// answer reports the balance of a payment's payer, which the Board must have asked for.
 func (p payee) answer(tx *Tx, nonce, balance uint64, exiting bool) {
 	p.t.Helper()
 	equal(p.t, "asked", slices.ContainsFunc(p.Questions(10), func(q LaneQuestion) bool { return q.Lane == tx.Lane() }), true)
@@ -53,7 +53,7 @@ func (p payee) receive(tx *Tx) {
 	}
 }
 
-// relies checks the closure that the payee may rely on; none if it has to wait.
+// requireClosure checks the closure that the payee may rely on. If want is empty, the payee must wait.
 func (p payee) requireClosure(what string, tx *Tx, want ...*Tx) {
 	p.t.Helper()
 	order, complete, unread := p.CoveredClosure(tx.ID(), 10)
@@ -126,7 +126,7 @@ func TestCoverCountsNoPayout(t *testing.T) {
 	p.requireClosure("with money that has left", tx)
 }
 
-// Of 5 and a credit of 8, 6 are spent in a block that is not final. The credit counts, and once.
+// The payer has 5 and a credit of 8, and spends 6 in a block that is not final. The credit counts exactly once.
 func TestCoverCountsWhatArrivedSinceTheReading(t *testing.T) {
 	for amount, covered := range map[uint64]bool{7: true, 8: false} {
 		p := newPayee(t)

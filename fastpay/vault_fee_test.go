@@ -2,7 +2,7 @@ package fastpay
 
 import "testing"
 
-// A payee deducts the fee of an executed payment from its payer's balance, also if it has never seen that payment.
+// A payee deducts the fee of an executed payment from its payer's balance, even if it has never seen that payment.
 func TestCoverCountsTheFeeOfAnUnheardPayment(t *testing.T) {
 	for balance, enough := range map[uint64]bool{16: true, 15: false} {
 		n := newVaultNetwork(t).charging(t, feesOf(2, 0))
@@ -23,7 +23,7 @@ func TestCoverCountsTheFeeOfAnUnheardPayment(t *testing.T) {
 	}
 }
 
-// The log keeps the fee of the payment that has taken another one's slot.
+// The log keeps the fee of a payment that used another payment's slot.
 func TestLogKeepsTheVaultFee(t *testing.T) {
 	n := newVaultNetwork(t).charging(t, feesOf(2, 0))
 	p := payee{Board: n.newBoard(nil), t: t, n: n}

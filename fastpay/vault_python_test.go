@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// The vectors of vaults are right by the words of the protocol too: the program that shares nothing with this package
-// computes them again.
+// An independent program recomputes the vault vectors from the specification.
 func TestVaultVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 	t.Parallel()
 	python, err := exec.LookPath("python3")

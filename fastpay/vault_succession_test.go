@@ -11,7 +11,8 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// vaultProposal proposes three new members for a vault, whose sponsors are the accounts from one on.
+// vaultProposal proposes three new validators for a vault. Their sponsors are consecutive accounts, starting at
+// sponsors.
 func (n *network) vaultProposal(t testing.TB, vault common.Address, sponsors int) *Proposal {
 	t.Helper()
 	all, keys := members(20, equalWeights(3))
@@ -32,7 +33,7 @@ func (n *network) vaultProposal(t testing.TB, vault common.Address, sponsors int
 	return p
 }
 
-// vaultWords are those of a quorum for a proposal.
+// vaultVotes returns a quorum's succession votes for a proposal.
 func (n *network) vaultVotes(t testing.TB, p *Proposal) (out []Word) {
 	t.Helper()
 	for i, key := range n.keys[n.c.ID()][:3] {
@@ -59,7 +60,7 @@ func vectorOfVaultChange(t testing.TB, n *network) vaultChangeVector {
 	return vaultChangeVector{vectorOfCommittee(p.Committee()), p.Hash(), s.Encode()}
 }
 
-// Peers take no succession that the contract would refuse, and none whose seats the members have not signed.
+// Peers accept no succession that the contract would refuse, and none whose seats the validators have not signed.
 func TestVaultSuccessionRefusals(t *testing.T) {
 	n := newVaultNetwork(t)
 	p, reseated, elsewhere := n.vaultProposal(t, theVault, 50), n.vaultProposal(t, theVault, 60), n.vaultProposal(t, common.Address{7}, 50)

@@ -14,7 +14,7 @@ import (
 
 var theVault = common.Address{0xaa, 1}
 
-// newVaultNetwork returns a network of four members whose money is in a vault.
+// newVaultNetwork returns a network of four validators whose money is in a vault.
 func newVaultNetwork(t testing.TB) *network {
 	t.Helper()
 	n := newNetwork4(t)
@@ -37,10 +37,10 @@ func newVaultNetwork(t testing.TB) *network {
 	return n
 }
 
-// free is for a payment in a vault, where who settles names the fee.
+// noMaxFee clears max_fee, as a vault requires.
 func noMaxFee(e *Envelope) { e.MaxFee.Clear() }
 
-// ballots returns each member's vote for payments.
+// ballots returns each validator's votes for payments.
 func (n *network) ballots(t testing.TB, ids ...ID) []*Batch {
 	t.Helper()
 	var out []*Batch
@@ -52,7 +52,7 @@ func (n *network) ballots(t testing.TB, ids ...ID) []*Batch {
 	return out
 }
 
-// What goes over the wire of a vault network reads as it was written, and proves what it says.
+// The messages of a vault network survive a round trip and verify.
 func TestVaultVotesAndQC(t *testing.T) {
 	n := newVaultNetwork(t)
 	tx := n.pay(t, 0, 1, 50, noMaxFee, func(e *Envelope) { e.Payout = true })
@@ -82,7 +82,7 @@ func TestVaultVotesAndQC(t *testing.T) {
 	}
 }
 
-// Each field that the contract acts on is in the id, and so are the contract and the chain.
+// The id covers every field that the contract acts on, and also the contract's address and the chain.
 func TestVaultBindsEveryField(t *testing.T) {
 	n := newVaultNetwork(t)
 	base := n.envelope(0, 1, 50, noMaxFee)
@@ -107,7 +107,7 @@ func TestVaultBindsEveryField(t *testing.T) {
 	}
 }
 
-// What a vault does not take is refused before anybody signs or votes.
+// A payment that the vault would not execute is refused before anybody signs or votes.
 func TestVaultRefusals(t *testing.T) {
 	n := newVaultNetwork(t)
 	for name, f := range map[string]change{
@@ -140,7 +140,7 @@ func TestVaultRefusals(t *testing.T) {
 	}
 }
 
-// The contract executes each payment by its own votes alone: one that has none holds up what stands on it.
+// The contract executes a payment only with its own votes, so one without a QC blocks its successors.
 func TestVaultWantsAQuorumForEachPayment(t *testing.T) {
 	n := newVaultNetwork(t)
 	b := NewBoard(n.Rules, DefaultBoardLimits())
@@ -168,7 +168,7 @@ func TestVaultWantsAQuorumForEachPayment(t *testing.T) {
 	}
 }
 
-// Money that leaves the vault cannot be paid on there, and an account that leaves promises nothing more.
+// A payout cannot fund payments in the vault, and an exiting account cannot pay.
 func TestVaultMoneyThatLeaves(t *testing.T) {
 	n := newVaultNetwork(t)
 	b := NewBoard(n.Rules, DefaultBoardLimits())
@@ -200,7 +200,7 @@ func TestVaultMoneyThatLeaves(t *testing.T) {
 	equal(t, "spendable", plan.Funds.Spendable.Sign(), 0)
 }
 
-// A vote key makes the same address whenever it is asked, and no two keys one.
+// VaultKey is deterministic, and different vote keys give different addresses.
 func TestVaultKey(t *testing.T) {
 	seen := make(map[[32]byte]bool)
 	for i := range byte(20) {
@@ -219,17 +219,17 @@ func TestVaultKey(t *testing.T) {
 
 const vaultVectorsFile = "testdata/vault.json"
 
-// vaultVectors are examples of everything that has another form in a vault (section 11). It is the only file with them.
+// vaultVectors are examples of every hash and encoding that differs in a vault (section 11).
 type vaultVectors struct {
 	Vault     common.Address       `json:"vault"`
 	Committee committeeVector      `json:"committee"`
 	Body      common.Hash          `json:"body"`  // of the committee
-	Seed      hexutil.Bytes        `json:"seed"`  // of the first member's vote key
-	Voter     hexutil.Bytes        `json:"voter"` // that follows from it
-	List      common.Hash          `json:"list"`  // what members sign for the payments as a list
+	Seed      hexutil.Bytes        `json:"seed"`  // of the first validator's vote key
+	Voter     hexutil.Bytes        `json:"voter"` // derived from Seed
+	List      common.Hash          `json:"list"`  // the digest of the payments as a list
 	Payments  []vaultPaymentVector `json:"payments"`
 	Batch     vaultBatchVector     `json:"batch"`
-	Successor common.Hash          `json:"successor"` // what members sign for the committee as if it followed itself
+	Successor common.Hash          `json:"successor"` // the succession digest if the committee succeeded itself
 	QC        hexutil.Bytes        `json:"qc"`        // of the first payment
 	Change    vaultChangeVector    `json:"change"`
 }
@@ -246,7 +246,7 @@ type vaultBatchVector struct {
 	IDs       []ID          `json:"ids"`
 	Root      common.Hash   `json:"root"`
 	Digest    common.Hash   `json:"digest"`
-	Signature hexutil.Bytes `json:"signature"` // of the first member
+	Signature hexutil.Bytes `json:"signature"` // of the first validator
 	Bytes     hexutil.Bytes `json:"bytes"`
 }
 
@@ -276,7 +276,7 @@ func makeVaultVectors(t testing.TB) vaultVectors {
 	return v
 }
 
-// The bytes of vaults do not change by accident either: contracts read them.
+// The vault encodings must not change by accident, because deployed contracts read them.
 func TestVaultVectors(t *testing.T) {
 	have, err := json.MarshalIndent(makeVaultVectors(t), "", " ")
 	noError(t, err)

@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// The vectors are right by the words of the protocol: a program that shares
-// nothing with this package computes them again.
+// An independent program recomputes the vectors from the specification.
 func TestVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 	t.Parallel()
 	python, err := exec.LookPath("python3")
@@ -26,7 +25,7 @@ func TestVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 
-	// The program is no rubber stamp: it finds a change in any part.
+	// The program must detect a change in any part.
 	text, err := os.ReadFile(vectorsFile)
 	noError(t, err)
 	for _, field := range []string{
@@ -50,7 +49,7 @@ func TestVectorsAgreeWithAnIndependentProgram(t *testing.T) {
 	}
 }
 
-// spoil changes the last value of the first field of that name.
+// corrupt changes the last value of the first field with the given name.
 func corrupt(value any, field string) bool {
 	switch v := value.(type) {
 	case map[string]any:
@@ -69,7 +68,7 @@ func corrupt(value any, field string) bool {
 	return false
 }
 
-// spoilt is another value of the same type.
+// corrupted returns a different value of the same type.
 func corrupted(value any) any {
 	switch v := value.(type) {
 	case string:

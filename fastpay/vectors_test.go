@@ -29,7 +29,7 @@ type goldenVectors struct {
 	Hello      helloVector       `json:"hello"`
 	QC         qcVector          `json:"qc"`
 	Change     changeVector      `json:"change"`
-	GasChange  changeVector      `json:"gas_change"` // the same, to a committee that names gas
+	GasChange  changeVector      `json:"gas_change"` // a change to a committee with its own gas settings
 }
 
 type committeeVector struct {
@@ -39,7 +39,7 @@ type committeeVector struct {
 	End         uint64         `json:"end"`
 	LaneKind    uint64         `json:"lane_kind"`
 	Members     []memberVector `json:"members"`
-	Gas         *gasVector     `json:"gas,omitempty"` // what the committee names
+	Gas         *gasVector     `json:"gas,omitempty"` // the committee's own settings, if any
 	ID          common.Hash    `json:"id"`
 	Quorum      uint64         `json:"quorum"`
 	TopicPrefix string         `json:"topic_prefix"`
@@ -57,7 +57,7 @@ type memberVector struct {
 }
 
 type laneVector struct {
-	Committee int            `json:"committee"` // place in committees
+	Committee int            `json:"committee"` // index in committees
 	Asset     common.Address `json:"asset"`
 	Sender    common.Address `json:"sender"`
 	ID        common.Hash    `json:"id"`
@@ -124,17 +124,17 @@ type helloVector struct {
 }
 
 type qcVector struct {
-	Committee int           `json:"committee"` // place in committees
+	Committee int           `json:"committee"` // index in committees
 	TxID      ID            `json:"tx_id"`
 	Signers   []int         `json:"signers"`
 	Weight    uint64        `json:"weight"`
 	Bytes     hexutil.Bytes `json:"bytes"`
 }
 
-// changeVector is a committee that another one has followed.
+// changeVector is a committee change.
 type changeVector struct {
-	Before     int           `json:"before"` // place in committees
-	After      int           `json:"after"`  // the same
+	Before     int           `json:"before"` // index in committees
+	After      int           `json:"after"`  // index in committees
 	Proposal   common.Hash   `json:"proposal"`
 	Succession hexutil.Bytes `json:"succession"`
 }
@@ -193,8 +193,7 @@ func makeVectors(t testing.TB) goldenVectors {
 	return v
 }
 
-// vectorOfChange has the network's first committee sign for one of the members of the second, which is at a
-// place in the vectors.
+// vectorOfChange makes the network's first committee sign for next, which is at the given index in the vectors.
 func vectorOfChange(t testing.TB, n *network, next *Committee, index int) changeVector {
 	var seats []Seat
 	for i := range next.Len() {
@@ -206,7 +205,7 @@ func vectorOfChange(t testing.TB, n *network, next *Committee, index int) change
 	p, err := decodeContent(ProposalContent(n.c, next, seats))
 	noError(t, err)
 	var words []Word
-	for i := range 3 { // a quorum, and no more
+	for i := range 3 { // exactly a quorum
 		digest := SuccessionDigest(n.c.ID(), p.Hash())
 		words = append(words, Word{uint64(i), ed25519.Sign(n.keys[n.c.ID()][i], digest[:])})
 	}
@@ -215,7 +214,6 @@ func vectorOfChange(t testing.TB, n *network, next *Committee, index int) change
 	return changeVector{Before: 0, After: index, Proposal: p.Hash(), Succession: s.Encode()}
 }
 
-// certificateOf is the certificate of one payment of a batch.
 func certificateOf(b *Batch, id ID) *Certificate {
 	i, ok := b.indexOf(id)
 	if !ok {
@@ -267,8 +265,7 @@ func vectorOfBatch(c *Committee, ids []ID) batchVector {
 	return v
 }
 
-// The protocol's bytes do not change by accident: a difference here is a new
-// version of the protocol, or a fault.
+// The protocol's encodings must not change by accident. A difference here is either a new protocol version or a bug.
 func TestVectors(t *testing.T) {
 	have, err := json.MarshalIndent(makeVectors(t), "", " ")
 	noError(t, err)
@@ -289,7 +286,7 @@ func TestVectors(t *testing.T) {
 	t.Fatalf("%s has lines that the code does not make", vectorsFile)
 }
 
-// TestQCFileVector: the QC of the vectors as a file, for readers in other languages.
+// The QC of the vectors is also provided as a QC file, for parsers in other languages.
 func TestQCFileVector(t *testing.T) {
 	text, err := os.ReadFile(vectorsFile)
 	noError(t, err)

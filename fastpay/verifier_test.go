@@ -7,12 +7,11 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// shelf is the memory of a peer of a test.
 type txStore map[ID]*Tx
 
 func (s txStore) Tx(id ID) (*Tx, bool) { tx, ok := s[id]; return tx, ok }
 
-// What a peer holds is not verified again, and nothing else passes for it.
+// A stored payment is not verified again, and no other payment is mistaken for it.
 func TestVerifierVerifiesOnce(t *testing.T) {
 	n := newNetwork4(t)
 	tx := n.pay(t, 0, 1, 5)
@@ -21,7 +20,7 @@ func TestVerifierVerifiesOnce(t *testing.T) {
 	noError(t, err)
 	equal(t, "the payment that is held", same, tx)
 	forged := slices.Clone(tx.Encode())
-	forged[len(forged)-2] ^= 1 // of the signature: the id is the same
+	forged[len(forged)-2] ^= 1 // changes the signature, not the id
 	_, err = v.ParseTx(forged)
 	refused(t, err, InvalidFormat, "signature")
 	other, err := v.ParseTx(n.pay(t, 0, 1, 6).Encode())
@@ -36,8 +35,8 @@ func TestVerifierVerifiesOnce(t *testing.T) {
 	equal(t, "parents", len(p.Parents), 1)
 }
 
-// One signature over a root is verified once for all that comes of its batch, and a
-// changed one is not taken for it.
+// A batch's signature is verified once for all its excerpts and certificates, and a modified signature is not mistaken
+// for it.
 func TestRootsAreVerifiedOnce(t *testing.T) {
 	n := newNetwork4(t)
 	r := newSigCache()

@@ -13,7 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 )
 
-// Whoever holds a QC can have its payment settled: the call has the votes, and needs no validator.
+// Anybody who holds a QC can settle its payment. The call contains the votes, so it needs no validator.
 func ExampleList() {
 	vote := ed25519.NewKeyFromSeed(crypto.Keccak256([]byte("example validator")))
 	voter, err := fastpay.VaultKey(vote)

@@ -9,8 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
-// Each cause of a stage has a reason of its own that names the evidence, and a document
-// with the same.
+// Each cause has its own explanation, which names the evidence, and the JSON has the same evidence.
 func TestReasonNamesTheEvidence(t *testing.T) {
 	e := fastpay.StageEvidence{Block: fastpay.Block{Number: 7, Hash: common.Hash{0xb1}, Time: 9}}
 	tx, other := common.Hash{0x76}, common.Hash{0x77}

@@ -8,8 +8,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Whoever has the network file can show the committee in office as every peer's API does.
-// What only a connected peer knows is null.
+// The network file suffices to describe the active committee in the format of a peer's API. Fields that need a
+// connected peer are null.
 func ExampleCommitteeOf() {
 	network, err := netfile.Load("../netfile/testdata/network.toml")
 	if err != nil {

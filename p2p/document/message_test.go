@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// gossipWorld is a network of one validator, dave, as a peer describes it.
+// gossipWorld is a network with one validator, dave, and a peer that describes it.
 type gossipWorld struct {
 	t         *testing.T
 	describer *Describer
@@ -24,7 +24,7 @@ type gossipWorld struct {
 	asset     common.Address
 }
 
-// neighbours is a node that knows dave's peer and nobody else.
+// neighbours is a node that knows only dave's peer.
 type neighbours struct{ Node }
 
 const davesPeer, otherPeer = p2p.PeerID("dave's"), p2p.PeerID("another's")
@@ -50,7 +50,7 @@ func newGossipWorld(t *testing.T) *gossipWorld {
 	return w
 }
 
-// tx is a payment of an amount in the lane's first slot.
+// tx returns a payment of an amount in the lane's first slot.
 func (w *gossipWorld) tx(units uint64, parents ...fastpay.ID) *fastpay.Tx {
 	w.t.Helper()
 	key, err := crypto.ToECDSA(append(make([]byte, 31), 7))
@@ -75,8 +75,7 @@ func (w *gossipWorld) batch(ids ...fastpay.ID) *fastpay.Batch {
 	return b
 }
 
-// Each kind of message is described with what is inside, if that is asked for and
-// verifies.
+// Each kind of message is described with its content, if that is requested and valid.
 func TestMessages(t *testing.T) {
 	w := newGossipWorld(t)
 	parent := w.tx(3)
@@ -145,7 +144,6 @@ func TestMessages(t *testing.T) {
 	require.Equal(t, fastpay.ErrKnown.Error(), *doc.Problem)
 }
 
-// hexes writes tx ids.
 func hexes(ids []fastpay.ID) (out []string) {
 	for _, id := range ids {
 		out = append(out, id.Hex())
@@ -153,7 +151,7 @@ func hexes(ids []fastpay.ID) (out []string) {
 	return out
 }
 
-// forged breaks the signature of a payment inside of a message.
+// forged corrupts the signature of a payment inside a message.
 func forged(data []byte, tx *fastpay.Tx) []byte {
 	data = append([]byte(nil), data...)
 	signature := tx.Signature()

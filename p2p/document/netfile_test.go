@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestANetworkDocumentHasTheKeysOfTheFile: whoever reads the JSON finds everything that
-// network.toml has, under the same names.
+// The JSON has every key of network.toml, under the same name.
 func TestANetworkDocumentHasTheKeysOfTheFile(t *testing.T) {
 	file := &netfile.File{
 		Assets: []netfile.Asset{{Symbol: "pathUSD"}}, Fees: netfile.Fees{MaxFeePerGas: []netfile.Amount{netfile.Amount(*uint256.NewInt(7))}},

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestATopicIsNamedAsTheErrorSays: by its kind, which is told once, though two committees have topics while one takes over.
+// The error lists each kind once, although two committees have topics during a committee change.
 func TestATopicIsNamedAsTheErrorSays(t *testing.T) {
 	joined := document.Topics{Topics: []document.Topic{
 		{Name: "1/tx", Kind: "tx"}, {Name: "1/head", Kind: "head"}, {Name: "2/tx", Kind: "tx"}, {Name: "2/head", Kind: "head"},

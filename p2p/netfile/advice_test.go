@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever changes a file as its error says has a valid one.
+// Following an error's advice makes the file valid.
 func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 	dave := func(f *File) *Member { return &f.Committees[1].Members[0] }
 	for _, tt := range []struct {
@@ -43,7 +43,7 @@ func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 	}
 }
 
-// Whoever writes a line as its error says has it read.
+// Following an error's advice makes the line parse.
 func TestALineIsMendedAsItsErrorSays(t *testing.T) {
 	data, err := os.ReadFile(golden)
 	require.NoError(t, err)

@@ -68,7 +68,7 @@ func TestParseAmount(t *testing.T) {
 	}
 }
 
-// Both amounts that a doubtful one could mean can be written as the error has them.
+// Both readings of an ambiguous amount can be written as its error suggests.
 func TestADoubtfulAmountIsWrittenAsItsErrorSays(t *testing.T) {
 	_, err := ParseAmount("12,345", 6)
 	if err == nil {
@@ -81,7 +81,7 @@ func TestADoubtfulAmountIsWrittenAsItsErrorSays(t *testing.T) {
 	}
 }
 
-// What is written is read back as the same units.
+// A formatted amount parses to the same units.
 func FuzzAmount(f *testing.F) {
 	f.Add(uint64(10_500_000), uint64(0), uint8(6))
 	f.Add(uint64(math.MaxUint64), uint64(math.MaxUint64), uint8(38))
@@ -96,7 +96,7 @@ func FuzzAmount(f *testing.F) {
 	})
 }
 
-// Texts that people may type fail or keep their value.
+// Any input either fails to parse or keeps its value.
 func FuzzParseAmount(f *testing.F) {
 	for _, seed := range []string{"10.50", "0.000001", "1e9", "", "9.9.9", "1,000.00", "1.000,00", "0,5", "1 000"} {
 		f.Add(seed, uint8(6))
@@ -106,7 +106,7 @@ func FuzzParseAmount(f *testing.F) {
 		if err != nil {
 			return
 		}
-		digits := func(s string) string { // those that count
+		digits := func(s string) string { // the significant digits
 			return strings.Trim(strings.Map(func(c rune) rune {
 				if c < '0' || c > '9' {
 					return -1

@@ -7,7 +7,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// The digest is part of the protocol: another value means another network.
+// The digest is part of the protocol: a different value means a different network.
 func TestDigestVector(t *testing.T) {
 	want := common.HexToHash("0xb5401bc1cfdfdd88e2d0369af87eef70a1bd46c10abf74f4b7a61fde5f88ef15")
 	if got := sample().Digest(); got != want {
@@ -15,7 +15,7 @@ func TestDigestVector(t *testing.T) {
 	}
 }
 
-// What is listed in another order is the same network.
+// The order of lists does not change the digest.
 func TestDigestIgnoresOrder(t *testing.T) {
 	f := sample()
 	slices.Reverse(f.Assets)
@@ -30,7 +30,7 @@ func TestDigestIgnoresOrder(t *testing.T) {
 	}
 }
 
-// What is missing makes another network.
+// Removing a list entry changes the digest.
 func TestDigestCoversLists(t *testing.T) {
 	for name, change := range map[string]func(*File){
 		"asset":     func(f *File) { f.Assets = f.Assets[:1] },

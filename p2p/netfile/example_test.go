@@ -6,7 +6,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// A network file gives names to what a certificate only numbers.
+// A network file has the names of the validators, which a certificate identifies only by index.
 func ExampleLoad() {
 	network, err := netfile.Load("testdata/network.toml")
 	if err != nil {

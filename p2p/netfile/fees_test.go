@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// inVault turns the sample into a network with a vault of a version.
+// useVault turns the sample into a network with a vault of the given version.
 func useVault(f *File, version uint64) {
 	f.Chain.Lane, f.Chain.Vault, f.Chain.VaultVersion = VaultLane, Address{0xaa}, version
 	f.Committees = f.Committees[:1]

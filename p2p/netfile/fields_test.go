@@ -9,7 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
-// free are the keys that peers of one network may set differently.
+// localKeys are the keys that may differ between peers of one network.
 var localKeys = map[string]bool{
 	"name": true, "asset.symbol": true, "committee.member.name": true, "committee.member.addresses": true,
 }
@@ -24,7 +24,7 @@ func TestDigestCoversFields(t *testing.T) {
 	})
 }
 
-// Every key has an effect: on the digest or on what a lookup returns.
+// Every key affects either the digest or the result of a lookup.
 func TestEveryFieldHasEffect(t *testing.T) {
 	want := effects(sample())
 	eachChange(func(key string, f *File) {
@@ -34,7 +34,7 @@ func TestEveryFieldHasEffect(t *testing.T) {
 	})
 }
 
-// effects is everything that the methods of a file say.
+// effects returns the results of all of a file's methods.
 func effects(f *File) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, f, f.Digest())
@@ -50,8 +50,7 @@ func effects(f *File) string {
 	return b.String()
 }
 
-// eachChange calls visit with a sample for every value in it, each time with
-// that value changed and with the key that holds it.
+// eachChange calls visit once for every value in the sample, with that value's key and a sample in which it is changed.
 func eachChange(visit func(key string, f *File)) {
 	for n := 0; ; n++ {
 		f, at, changed := sample(), 0, ""
@@ -69,7 +68,7 @@ func eachChange(visit func(key string, f *File)) {
 	}
 }
 
-// leaves calls visit for every value of a table that is no table itself.
+// leaves calls visit for every value of a table that is not itself a table.
 func leaves(table reflect.Value, text string, visit func(key string, v reflect.Value)) {
 	for i := range table.NumField() {
 		key := strings.TrimPrefix(text+"."+strict.KeyOf(table.Type().Field(i)), ".")
@@ -89,7 +88,7 @@ func leaves(table reflect.Value, text string, visit func(key string, v reflect.V
 	}
 }
 
-// change gives a value another content of its type.
+// change sets v to a different value of its type.
 func change(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:

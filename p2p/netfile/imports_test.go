@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A machine that only verifies a QC needs this package and no network code:
-// nothing under it may bring in libp2p, the chain's client or a role.
+// A program that only verifies a QC needs this package but no network code, so it must not depend on libp2p, the chain
+// client or any role.
 func TestImports(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// TestJSONVector: the example as JSON with the keys of the TOML, from which readers in
-// other languages compute its digest.
+// The example is also provided as JSON with the same keys, from which implementations in other languages compute its
+// digest.
 func TestJSONVector(t *testing.T) {
 	example, err := os.ReadFile("testdata/network.toml")
 	if err != nil {
@@ -20,7 +20,7 @@ func TestJSONVector(t *testing.T) {
 	requireGolden(t, "testdata/network.json", asJSON(t, example, nil))
 }
 
-// TestVaultJSONVector: the same of a network whose money is in a vault, with its digest.
+// Like TestJSONVector for a vault network, including its digest.
 func TestVaultJSONVector(t *testing.T) {
 	f := sample()
 	f.Chain.Lane, f.Chain.Vault, f.Committees = VaultLane, Address{0xab, 0xcd, 19: 0xef}, f.Committees[:1]
@@ -39,7 +39,7 @@ func TestVaultJSONVector(t *testing.T) {
 	requireGolden(t, "testdata/vault.json", asJSON(t, text, map[string]any{"digest": f.Digest().Hex()}))
 }
 
-// asJSON returns the keys of a TOML, and more of them, as JSON.
+// asJSON converts a TOML text to JSON, and adds the keys in more.
 func asJSON(t *testing.T, text []byte, more map[string]any) []byte {
 	t.Helper()
 	var keys map[string]any

@@ -18,8 +18,7 @@ var update = flag.Bool("update", false, "write testdata anew")
 
 const golden = "testdata/network.toml"
 
-// requireGolden fails unless a file of testdata is what the code makes, and writes it anew
-// with -update.
+// requireGolden fails unless a file in testdata equals data. With -update it rewrites the file.
 func requireGolden(t *testing.T, file string, data []byte) {
 	t.Helper()
 	if *update {
@@ -36,7 +35,7 @@ func requireGolden(t *testing.T, file string, data []byte) {
 	}
 }
 
-// The written form is stable, commented and read back as it was.
+// The encoding is stable, has comments, and parses to the same file.
 func TestEncode(t *testing.T) {
 	data, err := sample().Encode()
 	if err != nil {
@@ -52,8 +51,7 @@ func TestEncode(t *testing.T) {
 	}
 }
 
-// Every key is explained where it stands; those of lists are explained once, by
-// the comment of their table.
+// Every key has a comment. The keys of list entries are explained once, in the comment of their table.
 func TestEncodeComments(t *testing.T) {
 	for _, table := range []any{File{}, Chain{}, Fees{}, Limits{}} {
 		for i := range reflect.TypeOf(table).NumField() {
@@ -105,7 +103,7 @@ func TestLoadErrors(t *testing.T) {
 	}
 }
 
-// What a slip in the text is answered with: the line, the key and the remedy.
+// A parse error names the line, the key and the remedy.
 func TestParseErrors(t *testing.T) {
 	data, err := os.ReadFile(golden)
 	if err != nil {
@@ -157,7 +155,7 @@ func TestParseErrors(t *testing.T) {
 	}
 }
 
-// The line in an error is that of the fault.
+// An error reports the line of the fault.
 func TestParseErrorLine(t *testing.T) {
 	_, err := Parse([]byte("version = 1\n\n[chain]\nid = 1\n# comment\nnope_nope = 2\n"))
 	if err == nil || !strings.Contains(err.Error(), "line 6: ") {
@@ -165,8 +163,7 @@ func TestParseErrorLine(t *testing.T) {
 	}
 }
 
-// Parse never fails in another way than by an error, and what it accepts is
-// written and read back with the same meaning.
+// Parse never panics, and an accepted file keeps its meaning through Encode and Parse.
 func FuzzParse(f *testing.F) {
 	data, err := os.ReadFile(golden)
 	if err != nil {

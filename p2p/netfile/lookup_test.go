@@ -6,7 +6,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// Names stand at the signer index that the committee gives the member's key.
+// Each name is found at the signer index of its member's key.
 func TestMembers(t *testing.T) {
 	f := sample()
 	r, err := f.Rules()

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// changed names the parts in which two files differ, those that only one has included.
+// changed lists the parts in which two files differ, including parts that only one has.
 func changed(a, b *File) string {
 	one, other := a.Parts(), b.Parts()
 	var names []string
@@ -57,8 +57,7 @@ func TestPartsCoverTheFile(t *testing.T) {
 	}
 }
 
-// TestPartsVector: the digests are part of the protocol, and readers in other languages
-// compute the same.
+// The digests are part of the protocol, and implementations in other languages must compute the same.
 func TestPartsVector(t *testing.T) {
 	have, err := json.MarshalIndent(sample().Parts(), "", "  ")
 	if err != nil {

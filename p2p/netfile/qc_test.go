@@ -11,8 +11,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// TestQCOfTheExample: testdata has a payment with the votes of dave and edgar, so that
-// examples and tests of other packages show what they do with a real one.
+// testdata has a real QC with the votes of dave and edgar, for the examples and tests of other packages.
 func TestQCOfTheExample(t *testing.T) {
 	rules, err := sample().Rules()
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// payer is an account of the tests.
 func payer(t *testing.T) (*ecdsa.PrivateKey, common.Address) {
 	t.Helper()
 	key, err := crypto.ToECDSA(crypto.Keccak256([]byte("payer")))
@@ -52,7 +51,7 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// The lists of the file decide what a payment may say.
+// The file's lists determine which payments are accepted.
 func TestRulesPolicy(t *testing.T) {
 	key, account := payer(t)
 	for _, c := range []struct {
@@ -85,7 +84,7 @@ func TestRulesPolicy(t *testing.T) {
 	}
 }
 
-// The order of members in the file is free: the committee is the same.
+// The order of members in the file does not change the committee.
 func TestMemberOrder(t *testing.T) {
 	f, g := sample(), sample()
 	slices.Reverse(g.Committees[1].Members)
@@ -105,7 +104,7 @@ func TestMemberOrder(t *testing.T) {
 	}
 }
 
-// A network whose money is in a vault has its committees, and its own digest.
+// A vault network builds vault committees and has a different digest.
 func TestVaultNetwork(t *testing.T) {
 	f := sample()
 	f.Chain.Lane, f.Chain.Vault, f.Committees = VaultLane, Address{1, 2, 3}, f.Committees[:1]
@@ -139,7 +138,7 @@ func TestVaultNetwork(t *testing.T) {
 	}
 }
 
-// clone returns a copy that shares nothing.
+// clone returns a deep copy.
 func (f *File) clone(t *testing.T) *File {
 	t.Helper()
 	text, err := f.Encode()

@@ -30,7 +30,7 @@ func sample() *File {
 	}
 }
 
-// member returns a member whose keys follow from its name.
+// member returns a member whose keys are derived from its name.
 func member(name string) Member {
 	return Member{
 		Name:      name,
@@ -41,7 +41,7 @@ func member(name string) Member {
 	}
 }
 
-// subBlock makes f a network of a sub-block lane.
+// subBlock turns f into a network with sub-block lanes.
 func subBlock(f *File) {
 	f.Chain.Lane = SubBlockLane
 	for i := range f.Committees {
@@ -58,8 +58,8 @@ func keyOfName(name string) Key {
 	return Key(ed25519.NewKeyFromSeed(seed).Public().(ed25519.PublicKey))
 }
 
-// peerPart returns "/p2p/" and the peer id of a transport key that follows from
-// the name: the identity multihash of the key's protobuf form.
+// peerPart returns "/p2p/" and the peer id of a transport key that is derived from the name: the identity multihash of
+// the key's protobuf form.
 func peerPart(name string) string {
 	key := keyOfName("peer " + name)
 	raw := append([]byte{0xa5, 0x03, 38, 0x00, 36, 0x08, 0x01, 0x12, 32}, key[:]...)

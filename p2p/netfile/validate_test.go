@@ -10,7 +10,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// Each fault is named with its place and the remedy.
+// Each error names the location of the fault and the remedy.
 func TestValidate(t *testing.T) {
 	large := Amount(*new(uint256.Int).Lsh(uint256.NewInt(1), 128))
 	dave := func(f *File) *Member { return &f.Committees[1].Members[0] }
@@ -107,7 +107,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// Whoever sets a limit to what an error asks for is not asked for another value of it.
+// After a limit is set to the value that its error suggests, no error asks for another value.
 func TestLimitsTakeWhatTheirErrorsAskFor(t *testing.T) {
 	asked := regexp.MustCompile(`limits\.(\w+) is .*\b(\d+)`)
 	for _, limits := range []Limits{{}, {MinSettleSeconds: 600}, {MinSettleSeconds: 600, DefaultLifeSeconds: 605, MaxLifeSeconds: 604}, {MinSettleSeconds: 30, MaxLifeSeconds: 1 << 40}} {

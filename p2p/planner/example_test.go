@@ -15,7 +15,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// An account's next payment is planned at a finalized block, for its wallet to sign.
+// The planner plans an account's next payment at a finalized block, for its wallet to sign.
 func ExampleTurn_Plan() {
 	network, err := netfile.Load("../netfile/testdata/network.toml")
 	if err != nil {

@@ -33,7 +33,7 @@ type world struct {
 	*Planner
 	committee *fastpay.Committee
 	keys      []ed25519.PrivateKey // by signer index
-	refusal   error                // the token's, of every transfer
+	refusal   error                // returned for every transfer
 }
 
 func newWorld(t *testing.T) *world {
@@ -68,7 +68,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// see pins a block of a chain time, seen now, and takes the turn.
+// pinAndTake pins a block with the given chain time, and takes the turn.
 func (w *world) pinAndTake(t *testing.T, number, at uint64) *Turn {
 	t.Helper()
 	w.Pin(fastpay.Block{Number: number, Hash: common.Hash{byte(number)}, Time: at}, nil, true, w.cfg.Now())
@@ -85,8 +85,7 @@ func (w *world) RefusalAt(context.Context, uint64, common.Hash, common.Address, 
 	return w.refusal, nil
 }
 
-// TestNothingIsPlannedBeforeTheChainWasSeen: there is nothing to plan with, and who
-// waits is told what for.
+// Take waits for the first block, and its error says so.
 func TestNothingIsPlannedBeforeTheChainWasSeen(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -96,8 +95,7 @@ func TestNothingIsPlannedBeforeTheChainWasSeen(t *testing.T) {
 	require.ErrorContains(t, err, "no finalized block has been received yet")
 }
 
-// TestAPlanIsAnEnvelopeToSign: first slot, no parents, the default life, and the
-// account's funds with it.
+// A first plan has slot 0, no parents and the default lifetime, and comes with the account's funds.
 func TestAPlanIsAnEnvelopeToSign(t *testing.T) {
 	w := newWorld(t)
 	turn := w.pinAndTake(t, 7, 1_000)
@@ -122,8 +120,8 @@ func TestAPlanIsAnEnvelopeToSign(t *testing.T) {
 	require.ErrorIs(t, err, fastpay.NotPaymentTx)
 }
 
-// TestPinsArePutTogether: blocks that come while a turn goes on do not wait for it, and
-// the next turn reads again what any of them has touched.
+// Pin does not wait for a turn in progress. The next turn reads again every account that any of the pinned blocks
+// touched.
 func TestPinsArePutTogether(t *testing.T) {
 	w := newWorld(t)
 	turn := w.pinAndTake(t, 1, 1_000)
@@ -148,8 +146,8 @@ func TestPinsArePutTogether(t *testing.T) {
 	require.Zero(t, w.snap.Len(), "too many accounts to remember: all are read again")
 }
 
-// TestADecisionIsForeseen: the validators' rules are applied to what was signed, the
-// token's own refusal among them; what is promised moves the next payment up.
+// Decide applies the validators' rules, including the token's policy, to a signed payment. A recorded promise counts
+// for the next plan.
 func TestADecisionIsForeseen(t *testing.T) {
 	w := newWorld(t)
 	turn := w.pinAndTake(t, 1, 1_000)
@@ -171,7 +169,7 @@ func TestADecisionIsForeseen(t *testing.T) {
 
 	w.refusal = nil
 	turn.Release()
-	turn = w.pinAndTake(t, 2, 1_005) // policies are asked anew
+	turn = w.pinAndTake(t, 2, 1_005) // policies are read again
 	promise, err := turn.Decide(t.Context(), plan())
 	require.NoError(t, err)
 	require.NoError(t, turn.Record(promise))
@@ -184,7 +182,7 @@ func TestADecisionIsForeseen(t *testing.T) {
 	require.Equal(t, int64(60), funds.CertifiedOut.Int64())
 }
 
-// credit certifies that an account, named by a byte, pays alice.
+// credit adds a certified payment to alice from the account whose key repeats the given byte.
 func (w *world) credit(t *testing.T, from byte, amount, validBefore uint64) fastpay.ID {
 	t.Helper()
 	key, err := crypto.ToECDSA(bytes.Repeat([]byte{from}, 32))
@@ -208,8 +206,8 @@ func (w *world) credit(t *testing.T, from byte, amount, validBefore uint64) fast
 	return tx.ID()
 }
 
-// TestACreditThatEndsTooSoonIsNotSpendable: a payment that cites it could not be made, so it is
-// neither counted nor cited, and keeps nobody from what the others bring.
+// A credit that expires too soon cannot fund a payment. It is neither counted nor cited, and does not block the other
+// credits.
 func TestACreditThatEndsTooSoonIsNotSpendable(t *testing.T) {
 	w := newWorld(t)
 	turn := w.pinAndTake(t, 1, 1_000)
@@ -225,8 +223,8 @@ func TestACreditThatEndsTooSoonIsNotSpendable(t *testing.T) {
 	require.Equal(t, uint64(1_065), env.ValidBefore)
 }
 
-// TestMembersTimeIsBounded: now is the median of what members say, but
-// never before its block or far ahead of its own clock, whoever lies.
+// now is the median of the validators' reports. Dishonest reports cannot move it before the block's time or far ahead
+// of the own clock.
 func TestMembersTimeIsBounded(t *testing.T) {
 	for _, tc := range []struct {
 		name string
@@ -255,8 +253,8 @@ func TestMembersTimeIsBounded(t *testing.T) {
 	}
 }
 
-// TestExpiryKeepsToEveryLimit: the default life, shortened by what is cited and by
-// the committee's end, and never too short to settle.
+// The expiry is the default lifetime, shortened by cited credits and the committee's end, and never too short to
+// settle.
 func TestExpiryKeepsToEveryLimit(t *testing.T) {
 	w := newWorld(t)
 	for i, tc := range []struct {
@@ -283,8 +281,7 @@ func TestExpiryKeepsToEveryLimit(t *testing.T) {
 	}
 }
 
-// TestReadingComesToAnEnd: what needs more of the chain than a snapshot keeps of it is
-// refused for now instead of being read for ever.
+// A decision that needs more state than a snapshot holds is refused temporarily instead of looping forever.
 func TestReadingComesToAnEnd(t *testing.T) {
 	w := newWorld(t)
 	turn := w.pinAndTake(t, 1, 1_000)

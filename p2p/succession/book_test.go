@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// four is a network of four validators, whose keys are in the order of their signer indexes.
+// testNetwork has four validators, whose keys are in signer order.
 type testNetwork struct {
 	t    *testing.T
 	file *netfile.File
@@ -37,7 +37,7 @@ func newTestNetwork(t *testing.T) *testNetwork {
 	return f
 }
 
-// peer is the book of a peer that knows the network file.
+// peer returns the book of a peer that knows only the network file.
 func (f *testNetwork) peer() *succession.Book {
 	f.t.Helper()
 	rules, err := f.file.Rules()
@@ -45,7 +45,7 @@ func (f *testNetwork) peer() *succession.Book {
 	return succession.New(f.file.Following(rules), rules, func(*fastpay.Succession) error { return nil })
 }
 
-// propose has member 0 propose the committee as it is, from a time on.
+// propose makes validator 0 propose the unchanged committee with a new start time.
 func (f *testNetwork) propose(b *succession.Book, start uint64) *fastpay.Proposal {
 	f.t.Helper()
 	all := b.Network().AllCommittees()
@@ -59,7 +59,7 @@ func (f *testNetwork) propose(b *succession.Book, start uint64) *fastpay.Proposa
 	return b.Proposal(digest)
 }
 
-// say has members give their word for the proposal that a book has read.
+// vote adds the succession votes of some validators for the proposal that a book has chosen.
 func (f *testNetwork) vote(b *succession.Book, p *fastpay.Proposal, members ...int) {
 	f.t.Helper()
 	for _, i := range members {
@@ -68,14 +68,14 @@ func (f *testNetwork) vote(b *succession.Book, p *fastpay.Proposal, members ...i
 	}
 }
 
-// tell has one peer ask another one, which has proved a member's key.
+// poll makes one peer query another, which has proved a validator's key.
 func (f *testNetwork) poll(to, from *succession.Book, member int) {
 	f.t.Helper()
 	req := to.Request()
 	require.NoError(f.t, to.Take(req, from.Successors(req), f.keys[member].Public().(ed25519.PublicKey)))
 }
 
-// Whoever was away for long learns from anybody who has followed, and what members say of the next one.
+// A peer that was offline for long learns the successions from any peer, and the next choice from the validators.
 func TestAPeerThatWasAwayFollows(t *testing.T) {
 	f := newTestNetwork(t)
 	member, wallet := f.peer(), f.peer()
@@ -92,7 +92,7 @@ func TestAPeerThatWasAwayFollows(t *testing.T) {
 	require.Equal(t, uint64(4), wallet.Last().Epoch())
 	require.Len(t, wallet.Network().AllCommittees(), 4)
 
-	// A file that is written today leads there too, and the network stays the same one.
+	// An exported file contains the same committees and has the same digest.
 	data, err := wallet.Network().Now().Encode()
 	require.NoError(t, err)
 	again, err := netfile.Parse(data)
@@ -101,8 +101,8 @@ func TestAPeerThatWasAwayFollows(t *testing.T) {
 	require.Len(t, again.AllCommittees(), 4)
 }
 
-// A wallet believes members about who is chosen once they cannot all be dishonest, and a member that has read it in
-// the chain believes nobody else.
+// A wallet trusts the validators' reports of the chosen proposal once they cannot all be dishonest. A validator that
+// has read the choice from the chain ignores the reports.
 func TestWhoIsBelievedAboutTheNextCommittee(t *testing.T) {
 	f := newTestNetwork(t)
 	wallet := f.peer()
@@ -125,7 +125,7 @@ func TestWhoIsBelievedAboutTheNextCommittee(t *testing.T) {
 	require.Equal(t, uint64(600), ends(members[1]))
 }
 
-// One proposal of each member is kept, and what an operator stands by as well.
+// The book keeps one proposal per validator, plus all approved proposals.
 func TestNobodyFloodsPeersWithProposals(t *testing.T) {
 	f := newTestNetwork(t)
 	b := f.peer()
@@ -138,7 +138,7 @@ func TestNobodyFloodsPeersWithProposals(t *testing.T) {
 	require.NotNil(t, b.Proposal(kept.Hash()))
 }
 
-// Nobody relies on a committee that a restart would forget.
+// A succession takes effect only after it was persisted.
 func TestASuccessionIsDurableFirst(t *testing.T) {
 	f := newTestNetwork(t)
 	rules, err := f.file.Rules()
@@ -155,7 +155,7 @@ func TestASuccessionIsDurableFirst(t *testing.T) {
 	require.Len(t, rules.Committees(), 1)
 }
 
-// A peer that says what no honest one does is an error.
+// A forged succession is an error.
 func TestForgedSuccession(t *testing.T) {
 	f := newTestNetwork(t)
 	member, wallet := f.peer(), f.peer()

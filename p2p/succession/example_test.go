@@ -10,7 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-// A peer asks others with what its book gives it, and the book takes what they answer.
+// A peer sends its book's request to other peers, and passes their responses to the book.
 func ExampleBook() {
 	file := testnet.NewFile(netfile.PaymentLane, time.Second)
 	file.Committees = []netfile.Committee{{Epoch: 1, End: 1 << 40, Members: []netfile.Member{{Name: "dave", Key: netfile.Key{1}, Weight: 1, Sponsor: netfile.Address{1}}}}}
@@ -19,7 +19,7 @@ func ExampleBook() {
 		fmt.Println(err)
 		return
 	}
-	save := func(*fastpay.Succession) error { return nil } // to disk, before anybody relies on it
+	save := func(*fastpay.Succession) error { return nil } // persists the succession before it takes effect
 	mine, theirs := succession.New(file.Following(rules), rules, save), succession.New(file.Following(rules), rules, save)
 	question := mine.Request()
 	fmt.Println(mine.Take(question, theirs.Successors(question), nil))

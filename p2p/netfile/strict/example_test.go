@@ -6,7 +6,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
-// A mistake in a file is told with its line, and with what was probably meant.
+// An error names the line, and suggests the key that was probably meant.
 func ExampleDecode() {
 	var config struct {
 		Chain struct {

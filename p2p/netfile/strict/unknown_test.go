@@ -45,7 +45,7 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// A file is read alike however an editor saved it.
+// A file decodes the same way in every supported encoding.
 func TestDecodeReadsWhatEditorsSave(t *testing.T) {
 	const text = "[chain]\r\nrpc = 'é'\r\n"
 	windows := []byte{0xff, 0xfe}
@@ -60,7 +60,7 @@ func TestDecodeReadsWhatEditorsSave(t *testing.T) {
 	}
 }
 
-// Quotes and spaces that word processors make are named as what they are.
+// Errors name the typographic quotes and spaces that word processors insert.
 func TestReasonNamesTheCharacter(t *testing.T) {
 	for text, want := range map[string]string{
 		"[chain]\nrpc = “http://x”":        `line 2: unexpected character U+201C '“' at start of value`,
