@@ -83,12 +83,12 @@ func TestStageFollowsEvidenceAndChain(t *testing.T) {
 	w.follow(0)
 	stage(StageIncluded)
 	if o, ok := w.Outcome(tx.ID()); !ok || o.BlockNumber != 1 {
-		t.Error("the outcome is not told")
+		t.Error("the outcome is missing")
 	}
 	w.revert(1)
 	stage(StageQueuedOnchain) // a reorg undoes INCLUDED
 	if _, ok := w.Outcome(tx.ID()); ok {
-		t.Error("the outcome of a reverted block is told")
+		t.Error("the outcome of a reverted block is still returned")
 	}
 	noError(t, m.mine(5))
 	noError(t, m.mine(5, includes(tx)))
@@ -131,7 +131,7 @@ func TestStageOfAPaymentThatFails(t *testing.T) {
 		{"another recipient under its memo", tx76.Outcome{Success: true, Transfers: changed(func(m *tx76.MemoTransfer) { m.To = account(2) }), Plain: 1}, StageConflicted, CauseRedirected},
 		{"another amount under its memo", tx76.Outcome{Success: true, Transfers: changed(func(m *tx76.MemoTransfer) { m.Amount.SetUint64(9) }), Plain: 1}, StageConflicted, CauseRedirected},
 		{"another token under its memo", tx76.Outcome{Success: true, Transfers: changed(func(m *tx76.MemoTransfer) { m.Token = eur }), Plain: 1}, StageConflicted, CauseSlotTaken},
-		{"a second transfer beside it", tx76.Outcome{Success: true, Transfers: append(changed(func(m *tx76.MemoTransfer) { m.From = account(5) }), transfer), Plain: 2}, StageConflicted, CauseRedirected},
+		{"an additional transfer", tx76.Outcome{Success: true, Transfers: append(changed(func(m *tx76.MemoTransfer) { m.From = account(5) }), transfer), Plain: 2}, StageConflicted, CauseRedirected},
 		{"its plain log missing", tx76.Outcome{Success: true, Transfers: good}, StageConflicted, CauseRedirected},
 		{"logs of a revert", tx76.Outcome{Transfers: good, Plain: 1, Attempted: id(1)}, StageConflicted, CauseRedirected},
 		{"used when it was too late", tx76.Outcome{Success: true, BlockTime: tx.Envelope().ValidBefore}, StageExpired, CauseUnused},
@@ -280,7 +280,7 @@ func TestStageIsRejectedWhenNoQuorumIsLeft(t *testing.T) {
 		{0, final, StageRejected},
 	} {
 		b.NoteReject(tx.ID(), step.signer, step.reject)
-		equal(t, fmt.Sprintf("stage after member %d says %s", step.signer, step.reject.Code), b.Stage(tx.ID()), step.want)
+		equal(t, fmt.Sprintf("stage after validator %d returns %s", step.signer, step.reject.Code), b.Stage(tx.ID()), step.want)
 	}
 	equal(t, "rejects noted", len(b.Rejects(tx.ID())), 5)
 	equal(t, "rejects of an unknown payment", len(b.Rejects(id(1))), 0)
@@ -485,7 +485,7 @@ func TestChangesOfStageAreTold(t *testing.T) {
 	noError(t, w.AddQC(n.qc(t, tx)))
 	noError(t, w.AddTx(other))
 	cursor := w.Version()
-	told := func(when string) {
+	check := func(when string) {
 		t.Helper()
 		ids, upTo := w.Since(cursor, 10)
 		if !slices.Equal(ids, []ID{tx.ID()}) {
@@ -495,14 +495,14 @@ func TestChangesOfStageAreTold(t *testing.T) {
 	}
 	noError(t, m.mine(5, includes(tx)))
 	w.follow(0)
-	told("included")
+	check("included")
 	w.revert(1)
-	told("reverted")
+	check("reverted")
 	noError(t, m.mine(5, includes(tx)))
 	w.follow(0)
-	told("included again")
+	check("included again")
 	w.follow(1)
-	told("final")
+	check("final")
 	w.follow(1)
 	equal(t, "version when nothing happens", w.Version(), cursor)
 }

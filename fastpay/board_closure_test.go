@@ -71,7 +71,7 @@ func TestUncertifiedPartsHoldAClosureBack(t *testing.T) {
 
 	restarted := n.pay(t, 3, 2, 5, reopen(4, 1_050))
 	noError(t, b.AddQC(n.qc(t, restarted)))
-	equal(t, "a restart stands on nothing", len(first(b.PendingClosure(restarted.ID()))), 1)
+	equal(t, "a restart has no dependencies", len(first(b.PendingClosure(restarted.ID()))), 1)
 }
 
 // On a chain without FIFO order, nonces still order each lane. A payment that needs money from another lane waits until

@@ -92,7 +92,7 @@ func checkBoard(t testing.TB, b *Board) {
 			return true
 		})
 		if n != l.len || l.last != last {
-			t.Errorf("the list of %s payments has %d and says %d", name, n, l.len)
+			t.Errorf("the list of %s payments has %d entries but a length of %d", name, n, l.len)
 		}
 		return n
 	}
@@ -186,7 +186,7 @@ func TestBoardAssemblesAQCFromVotes(t *testing.T) {
 		t.Error("a member's vote is not found")
 	}
 	if _, ok := b.Certificate(tx.ID(), 9); ok {
-		t.Error("a vote that nobody gave is found")
+		t.Error("found a vote that was never cast")
 	}
 	if _, ok := b.Certificate(id(1), 2); ok || b.Certificates(id(1)) != nil {
 		t.Error("votes for a payment that is not held are shown")
@@ -329,7 +329,7 @@ func TestBoardConvictsAPayer(t *testing.T) {
 	equal(t, "kind", proven[0].Kind(), PayerEvidence)
 	_, err := n.ParseEvidence(proven[0].Encode())
 	noError(t, err)
-	equal(t, "proven by itself", len(board.TakeProven()), 1)
+	equal(t, "evidence found by the board", len(board.TakeProven()), 1)
 	equal(t, "taken once", len(board.TakeProven()), 0)
 }
 
@@ -398,7 +398,7 @@ func TestEvidenceOfOthersIsKeptOncePerOffence(t *testing.T) {
 	wantErr(t, "beyond the limit", board.AddEvidence(evidence(1, 0)), ErrBusy)
 	wantErr(t, "known and full", board.AddEvidence(evidence(0, 1)), ErrKnown)
 	equal(t, "convictions", len(board.Evidence()), 2)
-	equal(t, "proven by itself", len(board.TakeProven()), 0)
+	equal(t, "evidence found by the board", len(board.TakeProven()), 0)
 	noError(t, board.AddTx(n.pay(t, 2, 0, 1)))
 	noError(t, board.AddTx(n.pay(t, 2, 1, 1))) // no room for this evidence
 	equal(t, "convictions", len(board.Evidence()), 2)
@@ -490,9 +490,9 @@ func TestOldestOpenPaymentGoesFirst(t *testing.T) {
 	}
 	equal(t, "dropped", board.Dropped(), Dropped{Payments: 2})
 	if !slices.Equal(board.TakeRemoved(), []ID{txs[0].ID(), txs[1].ID()}) {
-		t.Error("what was removed is not told, oldest first")
+		t.Error("evicted payments are not returned oldest first")
 	}
-	equal(t, "told twice", len(board.TakeRemoved()), 0)
+	equal(t, "evictions returned twice", len(board.TakeRemoved()), 0)
 	noError(t, board.AddTx(txs[0])) // an evicted payment can be added again
 }
 

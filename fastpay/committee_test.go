@@ -84,7 +84,7 @@ func TestCommitteeRefusals(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := NewCommittee(c.chain, 1, c.start, c.end, c.kind, c.members)
 			if err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("have error %v, want one that says %q", err, c.want)
+				t.Errorf("have error %v, want one that contains %q", err, c.want)
 			}
 		})
 	}

@@ -9,7 +9,7 @@ func TestMemberBehindRefusesForGood(t *testing.T) {
 		_, behind := s.me.decide(next)
 		s.me.pin(s.chain.head().Number)
 		if _, err := s.me.decide(next); err == nil && behind != nil && !Classify(behind).Retryable {
-			t.Errorf("refused for good one block before it is valid: %v", behind)
+			t.Errorf("refused permanently one block before it is valid: %v", behind)
 		}
 	}
 	t.Run("after a payment reverted", func(t *testing.T) {
@@ -38,22 +38,22 @@ func TestOrderOfEvidence(t *testing.T) {
 	certified, executed := n.pay(t, 0, 1, 5), n.pay(t, 0, 2, 5) // two payments for one slot
 	above := n.pay(t, 0, 1, 1, on(executed))                    // certified by validators that saw the block
 	next := n.pay(t, 0, 1, 1, on(above))
-	tell := []func(*Board){
+	deliveries := []func(*Board){
 		func(b *Board) { _ = b.AddQC(n.qc(t, certified)) },
 		func(b *Board) { _ = b.AddTx(executed) },
 		func(b *Board) { _ = b.AddQC(n.qc(t, above)) },
 	}
-	var said []error
+	var results []error
 	for _, order := range [][]int{{0, 1, 2}, {1, 2, 0}} {
 		p := newParty(m) // has not seen the block yet
 		for _, i := range order {
-			tell[i](p.board)
+			deliveries[i](p.board)
 		}
 		_, err := p.decide(next)
-		said = append(said, err)
+		results = append(results, err)
 	}
-	if Classify(said[0]) != Classify(said[1]) {
-		t.Errorf("one order of the same evidence: %v; another one: %v", said[0], said[1])
+	if Classify(results[0]) != Classify(results[1]) {
+		t.Errorf("one order of the same evidence: %v; another one: %v", results[0], results[1])
 	}
 }
 

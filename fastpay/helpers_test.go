@@ -57,7 +57,7 @@ func refused(t testing.TB, err error, code Code, text string) {
 	case Classify(err).Code != code:
 		t.Errorf("error %v is of class %s, want %s", err, Classify(err).Code, code)
 	case !strings.Contains(err.Error(), text):
-		t.Errorf("error %q does not say %q", err, text)
+		t.Errorf("error %q does not contain %q", err, text)
 	}
 }
 

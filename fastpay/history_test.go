@@ -825,7 +825,7 @@ func (h *history) checkLane(live []*Tx) error {
 			at = h.byID[at.env.Prev]
 		}
 		if at != below {
-			return loss("I3: the payment at seq %d does not stand on the one at seq %d", tx.Seq(), below.Seq())
+			return loss("I3: the payment at seq %d does not follow the one at seq %d", tx.Seq(), below.Seq())
 		}
 	}
 	return nil
@@ -838,7 +838,7 @@ func (h *history) checkFunds(lane Lane, number uint64, live map[Lane][]*Tx) erro
 		return nil
 	}
 	if h.foreign {
-		h.seen.events["accounts unharmed beside foreign traffic"]++
+		h.seen.events["accounts unharmed despite foreign traffic"]++
 	}
 	out, in := uint64(0), h.chain.states[0].lanes[lane].balance
 	for _, e := range h.executed {
@@ -901,9 +901,9 @@ func (h *history) checkOrder(m *historyMember) error {
 	twin := &party{chain: h.chain, board: NewBoard(h.Rules, roomyLimits()), snap: m.snap, now: m.now}
 	twin.ledger = NewLedger(twin.board, h.c)
 	twin.without = h.without
-	heard := slices.Concat(m.evidence, m.evidence)
-	h.rng.Shuffle(len(heard), func(i, j int) { heard[i], heard[j] = heard[j], heard[i] })
-	for _, e := range heard {
+	received := slices.Concat(m.evidence, m.evidence)
+	h.rng.Shuffle(len(received), func(i, j int) { received[i], received[j] = received[j], received[i] })
+	for _, e := range received {
 		if qc, ok := e.(*QC); ok {
 			e = h.anyQC(qc.Tx())
 		}

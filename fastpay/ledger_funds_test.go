@@ -185,7 +185,7 @@ func TestUnsoundCreditCountsZero(t *testing.T) {
 		parent := s.certified(s.pay(1, 0, 6, on(below), func(e *Envelope) { e.Restart = 7 }))
 		s.refuses(cites(s, parent, 11), InsufficientFunds, "10 units")
 	})
-	t.Run("the lowest payment does not stand on the chain", func(t *testing.T) {
+	t.Run("the lowest payment does not follow the chain's tip", func(t *testing.T) {
 		s := newScene(t, 10, 10)
 		parent := s.certified(s.pay(1, 0, 6, at(0, common.Hash{1})))
 		s.refuses(cites(s, parent, 11), InsufficientFunds, "10 units")

@@ -102,5 +102,5 @@ func TestFollowForgetsWhomNobodyToldOf(t *testing.T) {
 	snap = snap.Follow(n.Rules, Block{Number: 1}, tx76.Progress{Followed: tx76.NewAccounts(account(1))})
 	equal(t, "lanes", snap.Len(), 1)
 	_, held := snap.Account(m.lane(1).ID())
-	equal(t, "the one that is told of", held, true)
+	equal(t, "the account that the step covers", held, true)
 }

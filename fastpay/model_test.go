@@ -258,7 +258,7 @@ func (p *party) decide(tx *Tx) (*Promise, error) {
 	if _, promised := p.ledger.Promised(tx.id); !promised {
 		_, want := answer(p, func() (*Promise, error) { return nil, r.decide(tx, p.snap, p.now) })
 		if !agrees(err, want) {
-			panic(fmt.Sprintf("payment at seq %d: the ledger says %v, the reference %v", tx.env.Seq, err, want))
+			panic(fmt.Sprintf("payment at seq %d: the ledger returns %v, the reference %v", tx.env.Seq, err, want))
 		}
 	}
 	return promise, err

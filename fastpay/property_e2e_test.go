@@ -16,7 +16,7 @@ var historyEvents = []string{
 	"certified", "certified restarts", "certified above a restart", "certified on a pending prefix", "certified on a pending credit",
 	"several pending parents", "chains of credits", "cycles of credits", "counted parents included", "votes from different heights",
 	"certified although votes were split", "executed", "expired", "failed", "reverts", "foreign outflow", "foreign transaction in a lane",
-	"executed without a QC", "accounts unharmed beside foreign traffic", "members convicted", "payers convicted", "members restarted", "twins compared",
+	"executed without a QC", "accounts unharmed despite foreign traffic", "members convicted", "payers convicted", "members restarted", "twins compared",
 	"refused by the payee",
 }
 

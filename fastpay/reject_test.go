@@ -25,7 +25,7 @@ func TestEveryCodeHasAClassAndIsListed(t *testing.T) {
 		equal(t, "class of "+string(code), class.Code, code)
 		equal(t, "class of a wrapped "+string(code), Classify(fmt.Errorf("x: %w", refuse(code, "y"))), class)
 		if class.HTTP < 400 || class.Exit == exitOK {
-			t.Errorf("%s is told as success: %+v", code, class)
+			t.Errorf("%s is classified as success: %+v", code, class)
 		}
 	}
 	equal(t, "classes", len(classes), len(Codes())+1) // and ErrKnown

@@ -41,7 +41,7 @@ func TestRulesRefusals(t *testing.T) {
 			c.change(&cfg)
 			_, err := NewRules(cfg)
 			if err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("have error %v, want one that says %q", err, c.want)
+				t.Errorf("have error %v, want one that contains %q", err, c.want)
 			}
 		})
 	}

@@ -36,7 +36,7 @@ func TestTheTableOfStagesIsWhole(t *testing.T) {
 			want = "final"
 		}
 		equal(t, "guarantee of "+string(s), word, want)
-		equal(t, "says why: "+string(s), why != "", true)
+		equal(t, "has an explanation: "+string(s), why != "", true)
 		equal(t, "bad end: "+string(s), s.BadEnd(), s.Terminal() && s != StageFinalized)
 		if s.Rank() > 0 {
 			equal(t, "executed: "+string(s), s.Executed(), s.Rank() >= StageIncluded.Rank())

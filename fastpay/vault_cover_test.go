@@ -134,8 +134,8 @@ func TestCoverCountsWhatArrivedSinceTheReading(t *testing.T) {
 		credit := p.n.pay(t, 0, 1, 8, noMaxFee)
 		first := p.n.pay(t, 1, 3, 6, noMaxFee, citing(credit))
 		tx := p.n.pay(t, 1, 2, amount, noMaxFee, on(first), citing(credit))
-		for _, heard := range []*Tx{credit, first, tx} {
-			p.receive(heard)
+		for _, received := range []*Tx{credit, first, tx} {
+			p.receive(received)
 		}
 		p.answer(tx, 0, 5, false)
 		p.block(1, credit, first)

@@ -148,17 +148,17 @@ func TestVaultWantsAQuorumForEachPayment(t *testing.T) {
 	second := n.pay(t, 0, 1, 5, noMaxFee, on(first))
 	noError(t, b.AddTx(first))
 	noError(t, b.AddTx(second))
-	equal(t, "a member signs for what nobody voted for", b.MayCosign(n.c, 3, first.ID()), false)
+	equal(t, "a validator cosigns a payment without votes", b.MayCosign(n.c, 3, first.ID()), false)
 	for _, ballot := range n.ballots(t, second.ID())[:3] {
 		noError(t, b.AddBatch(ballot))
 	}
 	if _, complete := b.PendingClosure(second.ID()); complete {
-		t.Error("a payment is handed over that stands on one without a quorum")
+		t.Error("a payment is submitted although its predecessor has no QC")
 	}
 	equal(t, "what a payee asks for", len(b.Lack(second.ID()).IDs), 1)
 	listed, _ := b.PendingClosureBut(second.ID(), MaxList, nil)
 	equal(t, "what members put on a list", len(listed), 2)
-	equal(t, "a member signs for what is below a QC", b.MayCosign(n.c, 3, first.ID()), true)
+	equal(t, "a validator cosigns the predecessor of a certified payment", b.MayCosign(n.c, 3, first.ID()), true)
 	for _, ballot := range n.ballots(t, first.ID())[:3] {
 		noError(t, b.AddBatch(ballot))
 	}
@@ -194,9 +194,9 @@ func TestVaultMoneyThatLeaves(t *testing.T) {
 		return Classify(err).Code
 	}
 	equal(t, "on money that leaves", decide(n.pay(t, 1, 3, 5, noMaxFee, citing(out))), InvalidParentQC)
-	equal(t, "of who leaves", decide(n.pay(t, 2, 3, 5, noMaxFee)), InsufficientFunds)
+	equal(t, "decision for an exiting account", decide(n.pay(t, 2, 3, 5, noMaxFee)), InsufficientFunds)
 	plan, err := ledger.Plan(Lane{testChainID, usd, account(2)}, snap, nil)
-	equal(t, "plan of who leaves", Classify(err).Code, InsufficientFunds)
+	equal(t, "plan for an exiting account", Classify(err).Code, InsufficientFunds)
 	equal(t, "spendable", plan.Funds.Spendable.Sign(), 0)
 }
 

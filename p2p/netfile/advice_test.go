@@ -12,8 +12,8 @@ import (
 func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 	dave := func(f *File) *Member { return &f.Committees[1].Members[0] }
 	for _, tt := range []struct {
-		says        string
-		spoil, mend func(*File)
+		message      string
+		corrupt, fix func(*File)
 	}{
 		{"this program reads version 1", func(f *File) { f.Version = 7 }, func(f *File) { f.Version = 1 }},
 		{"has a space or an invisible character", func(f *File) { f.Name = "my net" }, func(f *File) { f.Name = "mynet" }},
@@ -36,10 +36,10 @@ func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 		{"\" is listed twice: remove one", func(f *File) { dave(f).Addresses[1] = dave(f).Addresses[0] }, func(f *File) { dave(f).Addresses = dave(f).Addresses[1:] }},
 	} {
 		f := sample()
-		tt.spoil(f)
-		require.ErrorContains(t, f.Validate(), tt.says)
-		tt.mend(f)
-		require.NoError(t, f.Validate(), tt.says)
+		tt.corrupt(f)
+		require.ErrorContains(t, f.Validate(), tt.message)
+		tt.fix(f)
+		require.NoError(t, f.Validate(), tt.message)
 	}
 }
 
@@ -47,12 +47,12 @@ func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 func TestALineIsMendedAsItsErrorSays(t *testing.T) {
 	data, err := os.ReadFile(golden)
 	require.NoError(t, err)
-	for _, tt := range []struct{ right, wrong, says, mended string }{
+	for _, tt := range []struct{ right, wrong, message, fixed string }{
 		{"\nblock_time_seconds =", "\nblocktime_seconds =", "did you mean block_time_seconds?", "\nblock_time_seconds ="},
 		{"\n[limits]", "\n[limit]", "did you mean limits?", "\n[limits]"},
-		{"\nid = 31337", "\nid = '31337'", "wants a whole number from 0 to 2^63-1", "\nid = 9223372036854775807"},
+		{"\nid = 31337", "\nid = '31337'", "must be a whole number from 0 to 2^63-1", "\nid = 9223372036854775807"},
 		{"\ndecimals = 6", "\ndecimals = 256", "from 0 to 255", "\ndecimals = 0"},
-		{"\nfifo = true", "\nfifo = 1", "wants true or false", "\nfifo = false"},
+		{"\nfifo = true", "\nfifo = 1", "must be true or false", "\nfifo = false"},
 		{"\nname = 'demo'", "\nname = demo", "line ", "\nname = 'demo'"},
 		{"\nname = 'demo'", "\nname = 5", "must be a quoted string", "\nname = '5'"},
 		{"min_amount = '1'", "min_amount = '1.5'", "expected decimal digits without a sign, point or exponent", "min_amount = '15'"},
@@ -60,8 +60,8 @@ func TestALineIsMendedAsItsErrorSays(t *testing.T) {
 	} {
 		file := strings.Replace(string(data), tt.right, tt.wrong, 1)
 		_, err := Parse([]byte(file))
-		require.ErrorContains(t, err, tt.says)
-		_, err = Parse([]byte(strings.Replace(file, tt.wrong, tt.mended, 1)))
-		require.NoError(t, err, "%s: %s", tt.wrong, tt.says)
+		require.ErrorContains(t, err, tt.message)
+		_, err = Parse([]byte(strings.Replace(file, tt.wrong, tt.fixed, 1)))
+		require.NoError(t, err, "%s: %s", tt.wrong, tt.message)
 	}
 }

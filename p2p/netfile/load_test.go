@@ -14,7 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
-var update = flag.Bool("update", false, "write testdata anew")
+var update = flag.Bool("update", false, "rewrite the files in testdata")
 
 const golden = "testdata/network.toml"
 
@@ -121,10 +121,10 @@ func TestParseErrors(t *testing.T) {
 		{"key in the wrong table", "\nversion = 1", "\nversion = 1\nfee_token = '0x'", []string{"key fee_token is unknown: did you mean fees.fee_token?"}},
 		{"key like none", "\nfee_token =", "\ngas_price_oracle =", []string{"key fees.gas_price_oracle is unknown: the valid keys are max_fee_per_gas, fee_token"}},
 		{"keys below a number", "\nversion = 1", "\nversion.major = 1", []string{"version"}},
-		{"type", "\nid = 31337", "\nid = '31337'", []string{"key chain.id wants a whole number from 0 to 2^63-1"}},
-		{"negative", "\nid = 31337", "\nid = -1", []string{"key chain.id wants a whole number"}},
-		{"small type", "\ndecimals = 6", "\ndecimals = 256", []string{"key asset.decimals wants a whole number from 0 to 255"}},
-		{"bool", "\nfifo = true", "\nfifo = 1", []string{"key chain.fifo wants true or false"}},
+		{"type", "\nid = 31337", "\nid = '31337'", []string{"key chain.id must be a whole number from 0 to 2^63-1"}},
+		{"negative", "\nid = 31337", "\nid = -1", []string{"key chain.id must be a whole number"}},
+		{"small type", "\ndecimals = 6", "\ndecimals = 256", []string{"key asset.decimals must be a whole number from 0 to 255"}},
+		{"bool", "\nfifo = true", "\nfifo = 1", []string{"key chain.fifo must be true or false"}},
 		{"text", "\nname = 'demo'", "\nname = 5", []string{"key name must be a quoted string"}},
 		{"syntax", "\nversion = 1", "\nversion = [", []string{"line "}},
 		{"checksum", "73706f6e736F72206f66206564676172", "73706F6e736F72206f66206564676172", []string{"key committee.member.sponsor: address 0x", "has a wrong checksum"}},
@@ -149,7 +149,7 @@ func TestParseErrors(t *testing.T) {
 		}
 		for _, want := range append(c.want, "network file: ") {
 			if !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: error %q does not say %q", c.name, err, want)
+				t.Errorf("%s: error %q does not contain %q", c.name, err, want)
 			}
 		}
 	}

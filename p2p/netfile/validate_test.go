@@ -99,7 +99,7 @@ func TestValidate(t *testing.T) {
 		case c.want != "" && err == nil:
 			t.Errorf("%s: accepted", c.name)
 		case c.want != "" && (!strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "network file: ")):
-			t.Errorf("%s: error %q does not say %q", c.name, err, c.want)
+			t.Errorf("%s: error %q does not contain %q", c.name, err, c.want)
 		}
 		if _, err := f.Rules(); (err != nil) != (c.want != "") {
 			t.Errorf("%s: rules do not agree with the check: %v", c.name, err)

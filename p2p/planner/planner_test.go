@@ -114,7 +114,7 @@ func TestAPlanIsAnEnvelopeToSign(t *testing.T) {
 	order.Amount = *uint256.NewInt(101)
 	_, funds, err = turn.Plan(t.Context(), alice, order)
 	require.ErrorIs(t, err, fastpay.InsufficientFunds)
-	require.Equal(t, int64(100), funds.Spendable.Int64(), "the funds are told beside the error")
+	require.Equal(t, int64(100), funds.Spendable.Int64(), "the funds are returned with the error")
 	order.Asset = alice
 	_, _, err = turn.Plan(t.Context(), alice, order)
 	require.ErrorIs(t, err, fastpay.NotPaymentTx)
@@ -227,11 +227,11 @@ func TestACreditThatEndsTooSoonIsNotSpendable(t *testing.T) {
 // of the own clock.
 func TestMembersTimeIsBounded(t *testing.T) {
 	for _, tc := range []struct {
-		name string
-		said []uint64
-		want uint64
+		name    string
+		reports []uint64
+		want    uint64
 	}{
-		{"nobody has spoken", nil, 1_000},
+		{"no reports", nil, 1_000},
 		{"all agree", []uint64{1_002, 1_002, 1_002}, 1_002},
 		{"one of four lies low", []uint64{0, 1_001, 1_002, 1_002}, 1_002},
 		{"the only one lies low", []uint64{0}, 1_000},
@@ -241,7 +241,7 @@ func TestMembersTimeIsBounded(t *testing.T) {
 			w := newWorld(t)
 			turn := w.pinAndTake(t, 1, 1_000)
 			defer turn.Release()
-			for signer, reported := range tc.said {
+			for signer, reported := range tc.reports {
 				view := fastpay.HeadView{Height: 1, FinalizedHeight: 1, Time: reported}
 				digest := fastpay.HeadDigest(w.committee, signer, view)
 				h, err := fastpay.NewHead(w.committee, signer, view, ed25519.Sign(w.keys[signer], digest[:]))

@@ -27,6 +27,6 @@ func ExampleDecode() {
 	// Output:
 	// <nil>
 	// line 2: key p2p.listn is unknown: did you mean listen?
-	// line 2: key p2p.listen wants a list of quoted strings
+	// line 2: key p2p.listen must be a list of quoted strings
 	// http://127.0.0.1:8545
 }
