@@ -36,7 +36,7 @@ type Committee struct {
 	id     common.Hash
 	body   committeeBody
 	scheme scheme
-	traits *traits
+	traits traits
 	domain common.Hash // EIP-712 domain separator, in a vault
 	total  uint64
 	quorum uint64

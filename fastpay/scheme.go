@@ -12,7 +12,7 @@ import (
 //
 // Envelopes and signatures are passed by value, because a pointer passed through an interface escapes to the heap.
 type scheme interface {
-	traits() *traits
+	traits() traits
 	// setID sets the committee's id, and anything else that is derived from its terms.
 	setID(c *Committee)
 	nonceKey(c *Committee, l Lane) uint256.Int
@@ -36,7 +36,7 @@ type scheme interface {
 type traits struct {
 	merkle             merkleHasher
 	successionVoteSize int    // in bytes
-	guarantee, risk    string // how a certified payment that is not final yet is described to the payee
+	guarantee, risk    string // if set, they replace the "conditional" guarantee and its explanation
 
 	signsMaxFee      bool // the payer chooses the gas price; otherwise max_fee is 0 and the settling account chooses it
 	feeIsTransfer    bool // the fee is a second token transfer to a sponsor; otherwise the outcome reports it
@@ -56,11 +56,10 @@ var accountTraits = traits{
 		node: func(left, right common.Hash) common.Hash { return H(tagNode, left[:], right[:]) },
 	},
 	successionVoteSize: ed25519.SignatureSize,
-	guarantee:          conditional, risk: conditionalRisk,
-	signsMaxFee: true, feeIsTransfer: true, laneCreatesState: true,
+	signsMaxFee:        true, feeIsTransfer: true, laneCreatesState: true,
 }
 
-func (accountScheme) traits() *traits { return &accountTraits }
+func (accountScheme) traits() traits { return accountTraits }
 
 func (accountScheme) setID(c *Committee) {
 	if c.Gas() == defaultGas {

@@ -1,6 +1,7 @@
 package fastpay
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -124,7 +125,7 @@ const securedRisk = "the payer cannot take it back: it is lost only if no block 
 // "conditional".
 func (c *Committee) GuaranteeOf(s Stage) (word, why string) {
 	if word, why = s.Guarantee(); word == conditional {
-		return c.traits.guarantee, c.traits.risk
+		return cmp.Or(c.traits.guarantee, word), cmp.Or(c.traits.risk, why)
 	}
 	return word, why
 }

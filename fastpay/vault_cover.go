@@ -159,7 +159,7 @@ func (b *Board) NoteHolding(l Lane, read tx76.Holding, at Block) {
 		return
 	}
 	b.chain.updates++
-	lane.holding = &holding{Holding: read, at: at, traits: b.rules.Committees()[0].traits}
+	lane.holding = &holding{Holding: read, at: at, traits: &b.rules.Committees()[0].traits}
 	lane.applyDebits()
 	// If the holding lags behind the lane's nonce, an immediate new query would return the same answer.
 	if lane.holdingWanted && lane.holding.Nonce >= lane.nonce {

@@ -26,7 +26,7 @@ var vaultTraits = traits{
 	slotsReserved: true, needsOwnQC: true, balanceReliable: true, policyFirst: true,
 }
 
-func (vaultScheme) traits() *traits { return &vaultTraits }
+func (vaultScheme) traits() traits { return vaultTraits }
 
 // setID computes the id exactly as the contract does.
 func (vaultScheme) setID(c *Committee) {
