@@ -69,8 +69,8 @@ func TestBatchRefusals(t *testing.T) {
 	}{
 		{"no votes", signed(), InvalidFormat, "batch of 0 votes"},
 		{"too many votes", signed(ids(MaxBatch + 1)...), InvalidFormat, "batch of 1025 votes"},
-		{"unsorted", signed(sorted[1], sorted[0], sorted[2]), InvalidFormat, "do not ascend strictly at 1"},
-		{"one id twice", signed(sorted[0], sorted[1], sorted[1]), InvalidFormat, "do not ascend strictly at 2"},
+		{"unsorted", signed(sorted[1], sorted[0], sorted[2]), InvalidFormat, "not strictly ascending at index 1"},
+		{"one id twice", signed(sorted[0], sorted[1], sorted[1]), InvalidFormat, "not strictly ascending at index 2"},
 		{"an id added", body(func(b *batchBody) { b.IDs = ids(4) }), InvalidFormat, "does not verify"},
 		{"an id left out", body(func(b *batchBody) { b.IDs = b.IDs[:2] }), InvalidFormat, "does not verify"},
 		{"an id changed", body(func(b *batchBody) { b.IDs[2][31] ^= 1 }), InvalidFormat, "does not verify"},
@@ -107,7 +107,7 @@ func TestBatchRootSortsAndRefusesDoubles(t *testing.T) {
 		t.Error("ids are not sorted")
 	}
 	_, err = BatchRoot([]ID{id(1), id(2), id(1)})
-	refused(t, err, InvalidFormat, "do not ascend")
+	refused(t, err, InvalidFormat, "strictly ascending")
 	_, err = BatchRoot(nil)
 	refused(t, err, InvalidFormat, "0 votes")
 }

@@ -204,7 +204,7 @@ func (b *Board) citations(rec *record, lowest bool) []ID {
 	}
 	lane.carried = slices.DeleteFunc(lane.carried, func(d carriedCitation) bool {
 		q, state := b.citation(d.cited, d.by)
-		return state == citationVoid || q == nil && d.by.final // nobody stores executed payments forever
+		return state == citationVoid || q == nil && d.by.final // the credit may have executed and been evicted
 	})
 	var cited []ID
 	for _, d := range lane.carried {

@@ -105,7 +105,7 @@ func (b *Board) expiredBy(rec *record) *record {
 	return nil
 }
 
-// bumpSuccessors reports a change of the certified payments after one that has expired: their deadline has passed.
+// markSuccessorsChanged marks the certified successors of an expired payment as changed: their deadline has passed.
 func (b *Board) markSuccessorsChanged(rec *record) {
 	first, _ := rec.lane.find(rec.tx.env.Seq + 1)
 	for _, slot := range rec.lane.slots[first:] {

@@ -32,10 +32,10 @@ var badEnvelopes = []struct {
 	{"to a token", func(e *Envelope) { e.Recipient = eur }, InvalidFormat, "is a token"},
 	{"to a virtual address", func(e *Envelope) { copy(e.Recipient[4:14], bytes.Repeat([]byte{0xfd}, 10)) }, InvalidFormat, "virtual address"},
 	{"nine parents", func(e *Envelope) { e.Parents = ids(9) }, InvalidFormat, "9 parents"},
-	{"parents unsorted", func(e *Envelope) { e.Parents = ids(3); slices.Reverse(e.Parents) }, InvalidFormat, "do not ascend strictly at 1"},
-	{"one parent twice", func(e *Envelope) { e.Parents = []ID{id(1), id(1)} }, InvalidFormat, "do not ascend strictly at 1"},
+	{"parents unsorted", func(e *Envelope) { e.Parents = ids(3); slices.Reverse(e.Parents) }, InvalidFormat, "not strictly ascending at index 1"},
+	{"one parent twice", func(e *Envelope) { e.Parents = []ID{id(1), id(1)} }, InvalidFormat, "not strictly ascending at index 1"},
 	{"unlisted asset", func(e *Envelope) { e.Asset[19] = 9 }, NotPaymentTx, "is not listed"},
-	{"amount below the least", func(e *Envelope) { e.Asset, e.Amount = eur, *uint256.NewInt(9) }, NotPaymentTx, "below the network's least amount 10"},
+	{"amount below the least", func(e *Envelope) { e.Asset, e.Amount = eur, *uint256.NewInt(9) }, NotPaymentTx, "below the network's minimum of 10"},
 	{"max_fee not allowed", func(e *Envelope) { e.MaxFee = *uint256.NewInt(maxFee + 1) }, NotPaymentTx, "max_fee"},
 }
 
@@ -76,7 +76,7 @@ func TestEnvelopesAreSignedElsewhere(t *testing.T) {
 		t.Errorf("payment of envelope and signature: %v, %v, want %x", tx, err, want.Encode())
 	}
 	_, err = n.NewTx(n.envelope(0, 1, 51), want.Signature())
-	refused(t, err, InvalidFormat, "signature is of")
+	refused(t, err, InvalidFormat, "signature is from")
 	_, err = ParseEnvelope(append(env.Encode(), 0))
 	refused(t, err, InvalidFormat, "envelope is not canonical rlp")
 }

@@ -47,18 +47,18 @@ func TestHonestRestartConvictsNobody(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := NewPayerEvidence(old, tx)
-			refused(t, err, InvalidFormat, "lawful restart")
+			refused(t, err, InvalidFormat, "valid restart")
 			_, err = NewPayerEvidence(tx, old)
-			refused(t, err, InvalidFormat, "lawful restart")
+			refused(t, err, InvalidFormat, "valid restart")
 			for _, raw := range [][]byte{
 				encode(&evidenceBody{PayerEvidence, old.Encode(), tx.Encode()}), encode(&evidenceBody{PayerEvidence, tx.Encode(), old.Encode()}),
 			} {
 				_, err := n.ParseEvidence(raw)
-				refused(t, err, InvalidFormat, "lawful restart")
+				refused(t, err, InvalidFormat, "valid restart")
 			}
 			votes := func(tx *Tx) *Batch { return n.batch(t, n.c, 1, tx.ID()) }
 			_, err = NewValidatorEvidence(old, votes(old), tx, votes(tx))
-			refused(t, err, InvalidFormat, "two generations")
+			refused(t, err, InvalidFormat, "different generations")
 		})
 	}
 }
@@ -77,12 +77,12 @@ func TestEvidenceNeedsOneSlotAndCommittee(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := NewPayerEvidence(tx, other)
-			refused(t, err, InvalidFormat, "two different payments of one slot and committee")
+			refused(t, err, InvalidFormat, "two different payments with the same slot and committee")
 			_, err = n.ParseEvidence(encode(&evidenceBody{PayerEvidence, tx.Encode(), other.Encode()}))
-			refused(t, err, InvalidFormat, "two different payments of one slot and committee")
+			refused(t, err, InvalidFormat, "two different payments with the same slot and committee")
 			both := n.batch(t, n.c, 1, slices.Compact([]ID{tx.ID(), other.ID()})...)
 			_, err = NewValidatorEvidence(tx, both, other, both)
-			refused(t, err, InvalidFormat, "two different payments of one slot and committee")
+			refused(t, err, InvalidFormat, "two different payments with the same slot and committee")
 		})
 	}
 }
@@ -122,10 +122,10 @@ func TestValidatorEvidenceNeedsTwoVotesOfOneMember(t *testing.T) {
 		voteA, voteB *Batch
 		text         string
 	}{
-		{"two members", voteA, n.batch(t, n.c, 2, b.ID()), "two members"},
+		{"two members", voteA, n.batch(t, n.c, 2, b.ID()), "different validators"},
 		{"a vote of another committee", voteA, foreign, "different committees"},
-		{"a vote that does not name its payment", voteA, voteA, "does not name"},
-		{"the votes the wrong way round", voteB, voteA, "does not name"},
+		{"a vote that does not name its payment", voteA, voteA, "does not contain its payment"},
+		{"the votes the wrong way round", voteB, voteA, "does not contain its payment"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := NewValidatorEvidence(a, c.voteA, b, c.voteB)
@@ -151,9 +151,9 @@ func TestEvidenceIsVerifiedWhenParsed(t *testing.T) {
 		raw  []byte
 		text string
 	}{
-		{"forged first payment", encode(&evidenceBody{PayerEvidence, forged, a.Encode()}), "signature is of"},
-		{"forged second payment", encode(&evidenceBody{PayerEvidence, a.Encode(), forged}), "signature is of"},
-		{"forged payment voted for", encode(&evidenceBody{ValidatorEvidence, voted, encode(&voteBody{forged, broken})}), "signature is of"},
+		{"forged first payment", encode(&evidenceBody{PayerEvidence, forged, a.Encode()}), "signature is from"},
+		{"forged second payment", encode(&evidenceBody{PayerEvidence, a.Encode(), forged}), "signature is from"},
+		{"forged payment voted for", encode(&evidenceBody{ValidatorEvidence, voted, encode(&voteBody{forged, broken})}), "signature is from"},
 		{"forged vote", encode(&evidenceBody{ValidatorEvidence, voted, encode(&voteBody{b.Encode(), broken})}), "does not verify"},
 		{"forged first vote", encode(&evidenceBody{ValidatorEvidence, encode(&voteBody{b.Encode(), broken}), voted}), "does not verify"},
 		{"a payment for a vote", encode(&evidenceBody{ValidatorEvidence, a.Encode(), b.Encode()}), "canonical rlp"},

@@ -230,7 +230,7 @@ func ExampleRules_ParseQCFile() {
 	fmt.Println("with another amount:", err)
 	// Output:
 	// as written: <nil>
-	// with another amount: INVALID_FORMAT: QC file does not match its encoded QC: view.amount is 99000000, the bytes say 10500000
+	// with another amount: INVALID_FORMAT: QC file does not match its encoded QC: view.amount is 99000000, but the QC has 10500000
 }
 
 // A Board stores verified evidence and derives each payment's stage from it.

@@ -75,7 +75,7 @@ func (l *Ledger) RequiredFee(env *Envelope, snap *Snapshot) (uint256.Int, error)
 	return fees.Base, nil
 }
 
-// checkFee is rule 8. A payment that includes the surcharge requires no read of the payee's account.
+// checkFee applies rule 8. A payment that includes the surcharge requires no read of the payee's account.
 func (l *Ledger) checkFee(tx *Tx, snap *Snapshot) error {
 	if most := l.committee.Fees().Max(); !tx.env.Fee.Lt(&most) {
 		return nil

@@ -66,7 +66,7 @@ func TestHeadRefusals(t *testing.T) {
 		code Code
 		text string
 	}{
-		{"another chain", signed(func(b *headBody) { b.ChainID++ }), WrongChain, "head is of chain 42432"},
+		{"another chain", signed(func(b *headBody) { b.ChainID++ }), WrongChain, "head is for chain 42432"},
 		{"no such signer", signed(func(b *headBody) { b.Signer = 4 }), InvalidFormat, "is not in committee"},
 		{"finalized above the head", signed(func(b *headBody) { b.FinalizedHeight = 901 }), InvalidFormat, "is above height 900"},
 		{"unknown committee", signed(func(b *headBody) { b.CommitteeID[0]++ }), WrongCommittee, "not in this network file"},

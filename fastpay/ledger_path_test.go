@@ -13,6 +13,6 @@ func TestRefusedDecisionHidesNoCredit(t *testing.T) {
 		_, err := answer(s.me, func() (*Promise, error) { return s.me.ledger.Decide(tx, s.me.snap, s.me.now) })
 		return err
 	}
-	refused(t, decide(s.pay(1, 2, 5, on(spent), until(s.me.now+1))), Expired, "too few")
+	refused(t, decide(s.pay(1, 2, 5, on(spent), until(s.me.now+1))), Expired, "settlement requires")
 	noError(t, decide(s.pay(1, 2, 5, on(spent))))
 }

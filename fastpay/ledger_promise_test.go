@@ -34,7 +34,7 @@ func TestPromiseOnDiskIsVerified(t *testing.T) {
 		text string
 	}{
 		{"not a list", []byte{0x80}, InvalidFormat, "promise"},
-		{"forged payment", encode(&promiseBody{Tx: withSignature(n.envelope(0, 3, 5), tx.Signature())}), InvalidFormat, "signature is of"},
+		{"forged payment", encode(&promiseBody{Tx: withSignature(n.envelope(0, 3, 5), tx.Signature())}), InvalidFormat, "signature is from"},
 		{"forged QC", encode(&promiseBody{Tx: tx.Encode(), QCs: [][]byte{qc.Encode(), broken}}), InvalidFormat, "QC 1 of the promise"},
 		{"unknown committee", encode(&promiseBody{Tx: withSignature(n.envelope(0, 1, 5, func(e *Envelope) { e.CommitteeID = common.Hash{1} }), nil)}), WrongCommittee, "update it"},
 	} {

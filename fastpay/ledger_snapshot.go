@@ -180,7 +180,7 @@ type NeedError struct {
 	Transfers []Transfer
 }
 
-// Error lists what is missing.
+// Error lists the missing state.
 func (e *NeedError) Error() string {
 	var parts []string
 	for _, l := range e.Lanes {

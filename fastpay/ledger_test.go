@@ -245,7 +245,7 @@ func TestRestartOnlyAtTheChainsNonce(t *testing.T) {
 	s.refuses(s.pay(0, 1, 1, reopen(1, 2_000), until(2_500)), NonceSeqTooHigh, "the payment at seq 0 is not known")
 	s.mine(5)
 	s.accepts(s.pay(0, 1, 1, reopen(0, 2_000), until(2_500)))
-	s.refuses(s.pay(0, 1, 1, on(below), until(2_500)), TemporaryUnavailable, "below expires")
+	s.refuses(s.pay(0, 1, 1, on(below), until(2_500)), TemporaryUnavailable, "earlier payment")
 }
 
 func TestRestartNamesItsLaneSlotAndTime(t *testing.T) {
@@ -434,10 +434,10 @@ func TestPositionsBelowNeedTimeToExecute(t *testing.T) {
 			s.me.now = 1_190
 			s.accepts(next) // exactly half of min_settle remains
 			s.me.now = 1_191
-			s.refuses(next, TemporaryUnavailable, "below expires at 1200")
+			s.refuses(next, TemporaryUnavailable, "at seq 0 expires at 1200")
 			s.mine(11) // time 1191
 			s.me.now = 1_180
-			s.refuses(next, TemporaryUnavailable, "below expires at 1200") // the block's own time counts too
+			s.refuses(next, TemporaryUnavailable, "at seq 0 expires at 1200") // the block's own time counts too
 		})
 	}
 }
@@ -456,7 +456,7 @@ func TestMarginHoldsForTheLeastMinSettle(t *testing.T) {
 	s.me.now = 1_101
 	s.accepts(next)
 	s.me.now = 1_102
-	s.refuses(next, TemporaryUnavailable, "below expires at 1102")
+	s.refuses(next, TemporaryUnavailable, "at seq 0 expires at 1102")
 }
 
 // Rule 7.

@@ -35,7 +35,7 @@ const (
 	MaxWeight = 1 << 32
 
 	// maxSignature bounds the payer's signature: a WebAuthn payload is at most
-	// 2,048 bytes plus its kind byte (TEMPO transaction, signature encodings).
+	// 2,048 bytes plus its kind byte (see the signature encodings of Tempo transactions).
 	maxSignature = 2049
 
 	// PaymentGas is the default gas limit of payments, and the lowest that a committee can set. Since Tempo's T1, the

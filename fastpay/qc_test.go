@@ -54,11 +54,11 @@ func TestQCRefusals(t *testing.T) {
 		code Code
 		text string
 	}{
-		{"no certificates", qcOf(n.c, raw), InvalidFormat, "weighs 0 of 4, the quorum is 3"},
-		{"below the quorum", qcOf(n.c, raw, v[0], v[3]), InvalidFormat, "weighs 2 of 4"},
-		{"one signer twice", qcOf(n.c, raw, v[0], v[1], v[1]), InvalidFormat, "do not ascend strictly by signer at 2"},
-		{"unsorted", qcOf(n.c, raw, v[0], v[2], v[1]), InvalidFormat, "do not ascend strictly by signer at 2"},
-		{"more certificates than members", qcOf(n.c, raw, v[0], v[1], v[2], v[3], v[3]), InvalidFormat, "5 certificates of 4 members"},
+		{"no certificates", qcOf(n.c, raw), InvalidFormat, "has weight 0 of 4, but the quorum is 3"},
+		{"below the quorum", qcOf(n.c, raw, v[0], v[3]), InvalidFormat, "has weight 2 of 4"},
+		{"one signer twice", qcOf(n.c, raw, v[0], v[1], v[1]), InvalidFormat, "not strictly ascending by signer at index 2"},
+		{"unsorted", qcOf(n.c, raw, v[0], v[2], v[1]), InvalidFormat, "not strictly ascending by signer at index 2"},
+		{"more certificates than members", qcOf(n.c, raw, v[0], v[1], v[2], v[3], v[3]), InvalidFormat, "5 certificates, but the committee has only 4 members"},
 		{"a bad one among enough good", qcOf(n.c, raw, v[0], badSignature, v[2], v[3]), InvalidFormat, "signature does not verify"},
 		{"votes for another payment", qcOf(n.c, raw, n.votes(t, other, 0, 1, 2)...), InvalidFormat, "signature does not verify"},
 		{"votes of another committee", qcOf(n.c, raw, n.votes(t, ofNext, 0, 1, 2)...), InvalidFormat, "signature does not verify"},
@@ -81,7 +81,7 @@ func TestQCRefusals(t *testing.T) {
 	})
 	t.Run("not of this committee", func(t *testing.T) {
 		_, err := n.next.ParseQC(n.qc(t, tx).Encode())
-		refused(t, err, WrongCommittee, "QC is of committee")
+		refused(t, err, WrongCommittee, "QC is for committee")
 	})
 }
 
@@ -92,7 +92,7 @@ func TestQCWeighsItsSigners(t *testing.T) {
 	tx := n.pay(t, 0, 1, 50)
 	v := n.votes(t, tx, 0, 1, 2, 3, 4)
 	_, err := n.ParseQC(qcOf(n.c, tx.Encode(), v[1:]...))
-	refused(t, err, InvalidFormat, "weighs 4 of 14")
+	refused(t, err, InvalidFormat, "has weight 4 of 14")
 	_, err = n.ParseQC(qcOf(n.c, tx.Encode(), v[0]))
 	noError(t, err)
 }

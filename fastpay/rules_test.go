@@ -25,7 +25,7 @@ func TestRulesRefusals(t *testing.T) {
 		{"two chains", func(c *Config) { c.Committees = []*Committee{n.c, committee(7, 2, epochEnd, epochEnd+1)} }, "is for chain 7"},
 		{"epochs out of order", func(c *Config) { c.Committees = []*Committee{n.next, n.c} }, "must come after epoch 2"},
 		{"one epoch twice", func(c *Config) { c.Committees = []*Committee{n.c, committee(testChainID, 1, epochEnd, epochEnd+1)} }, "must come after epoch 1"},
-		{"epochs overlap", func(c *Config) { c.Committees = []*Committee{n.c, committee(testChainID, 2, epochEnd-1, epochEnd+1)} }, "start when that one has ended"},
+		{"epochs overlap", func(c *Config) { c.Committees = []*Committee{n.c, committee(testChainID, 2, epochEnd-1, epochEnd+1)} }, "must not start before that epoch ends"},
 		{"no asset", func(c *Config) { c.Assets = nil }, "no asset"},
 		{"asset without address", func(c *Config) { c.Assets[0].Address = common.Address{} }, "needs an address"},
 		{"min_amount 0", func(c *Config) { c.Assets[0].MinAmount.Clear() }, "min_amount"},

@@ -198,22 +198,22 @@ func TestStrangersDriveNoMemberOut(t *testing.T) {
 
 func TestProposalRefusals(t *testing.T) {
 	for want, edit := range map[string]func(e *electorate, next **Committee, seats []Seat) (by int){
-		"signature of member 1 does not verify": func(*electorate, **Committee, []Seat) int { return -1 },
+		"signature of validator 1 does not verify": func(*electorate, **Committee, []Seat) int { return -1 },
 		"has not signed its seat": func(_ *electorate, _ **Committee, s []Seat) int {
 			s[0].Proof, s[1].Proof, s[2].Proof, s[3].Proof = nil, nil, nil, nil
 			return 0
 		},
 		"have the same sponsor":                  func(_ *electorate, _ **Committee, s []Seat) int { s[1].Sponsor = s[0].Sponsor; return 0 },
-		"its epoch is 3, after 1 comes 2":        func(_ *electorate, n **Committee, _ []Seat) int { *n = withEpoch(*n, 3, (*n).Start()); return 0 },
+		"its epoch is 3: must be 2":              func(_ *electorate, n **Committee, _ []Seat) int { *n = withEpoch(*n, 3, (*n).Start()); return 0 },
 		"must start after the current committee": func(_ *electorate, n **Committee, _ []Seat) int { *n = withEpoch(*n, 2, epochStart); return 0 },
 		"it describes 4 of 3 members":            func(e *electorate, n **Committee, _ []Seat) int { *n, _ = e.draft(50_000, []int{0, 1, 2}); return 0 },
-		"names the gas that payments have anyway": func(_ *electorate, n **Committee, _ []Seat) int {
+		"must not repeat the default gas settings": func(_ *electorate, n **Committee, _ []Seat) int {
 			same := **n
 			same.body.Terms = &terms{gas: Gas{Limit: PaymentGas}}
 			*n = &same
 			return 0
 		},
-		"gas limit 7: between": func(_ *electorate, n **Committee, _ []Seat) int {
+		"gas limit is 7: must be between": func(_ *electorate, n **Committee, _ []Seat) int {
 			little := **n
 			little.body.Terms = &terms{gas: Gas{Limit: 7}}
 			*n = &little
@@ -268,10 +268,10 @@ func TestSuccessionNeedsAQuorumOfItsPredecessor(t *testing.T) {
 	equal(t, "proposal", again.Hash(), p.Hash())
 	other := e.propose(50_001, []int{0, 1, 2}, 0)
 	for want, words := range map[string][]Word{
-		"weighs 2 of 4":           e.votes(p, 0, 1),
-		"do not ascend":           append(e.votes(p, 2, 1), e.votes(p, 0)...),
-		"at 1":                    e.votes(p, 0, 0, 1),
-		"of member 2 does not":    append(e.votes(p, 0, 1), e.votes(other, 2)...),
+		"has weight 2 of 4":       e.votes(p, 0, 1),
+		"strictly ascending":      append(e.votes(p, 2, 1), e.votes(p, 0)...),
+		"at index 1":              e.votes(p, 0, 0, 1),
+		"of validator 2 does not": append(e.votes(p, 0, 1), e.votes(other, 2)...),
 		"signer 4 is not in":      append(e.votes(p, 0, 1), Word{4, make([]byte, ed25519.SignatureSize)}),
 		"a signature has 3 bytes": append(e.votes(p, 0, 1), Word{2, []byte{1, 2, 3}}),
 	} {

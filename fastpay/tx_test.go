@@ -191,7 +191,7 @@ func TestSignatureBindsEveryField(t *testing.T) {
 			e := base
 			c(&e)
 			_, err := n.ParseTx(withSignature(e, signed.Signature()))
-			refused(t, err, InvalidFormat, "signature is of")
+			refused(t, err, InvalidFormat, "signature is from")
 		})
 	}
 }

@@ -74,13 +74,13 @@ func TestVaultSuccessionRefusals(t *testing.T) {
 		words    []Word
 		want     string
 	}{
-		"nothing for the contract":           {p, ending(nil), "has 64 bytes, want 128"},
-		"another member's for the contract":  {p, ending(good[1].Signature[64:]), "member 2 for the vault does not verify"},
-		"another successor for the contract": {p, ending(foreign[2].Signature[64:]), "member 2 for the vault does not verify"},
+		"nothing for the contract":           {p, ending(nil), "has 64 bytes: must have 128"},
+		"another member's for the contract":  {p, ending(good[1].Signature[64:]), "vault signature of validator 2 does not verify"},
+		"another successor for the contract": {p, ending(foreign[2].Signature[64:]), "vault signature of validator 2 does not verify"},
 		"no member":                          {p, []Word{{4, good[0].Signature}}, "signer 4 is not in committee"},
 		"no quorum":                          {p, good[:2], "the quorum is 3"},
-		"other seats":                        {reseated, good, "member 0 does not verify"},
-		"another vault":                      {elsewhere, foreign, "its money is in vault"},
+		"other seats":                        {reseated, good, "validator 0 does not verify"},
+		"another vault":                      {elsewhere, foreign, "it uses vault"},
 	} {
 		_, err := n.c.ParseSuccession(encode(&successionBody{tc.proposal.content, tc.words}))
 		if err == nil || !strings.Contains(err.Error(), tc.want) {

@@ -28,7 +28,7 @@ const (
 const (
 	gasSettle  = 100_000 // the transaction, and reading the committee's epoch
 	gasMember  = 1_500
-	gasVote    = 7_000     // a member's signature of the list
+	gasVote    = 7_000     // a validator's signature of the list
 	gasPayment = 44_000    // with cold accounts, a passkey's signature and a token policy
 	gasNew     = 250_000   // a payee without an account in the vault
 	gasOutside = 320_000   // a payout or a transfer of fees, to an account without a balance

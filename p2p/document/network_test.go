@@ -14,8 +14,8 @@ func TestATopicIsNamedAsTheErrorSays(t *testing.T) {
 		{Name: "1/tx", Kind: "tx"}, {Name: "1/head", Kind: "head"}, {Name: "2/tx", Kind: "tx"}, {Name: "2/head", Kind: "head"},
 	}}
 	_, err := joined.Named("blocks")
-	require.ErrorContains(t, err, `topic "blocks" is not joined`)
-	_, kinds, _ := strings.Cut(err.Error(), "this peer has ")
+	require.ErrorContains(t, err, `has not joined topic "blocks"`)
+	_, kinds, _ := strings.Cut(err.Error(), "its topics are ")
 	require.Equal(t, "tx, head", kinds)
 	for _, kind := range strings.Split(kinds, ", ") {
 		found, err := joined.Named(kind)

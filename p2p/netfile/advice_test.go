@@ -18,13 +18,13 @@ func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 		{"this program reads version 1", func(f *File) { f.Version = 7 }, func(f *File) { f.Version = 1 }},
 		{"has a space or an invisible character", func(f *File) { f.Name = "my net" }, func(f *File) { f.Name = "mynet" }},
 		{"must be between 1 and 86400", func(f *File) { f.Chain.BlockTimeSeconds = 0 }, func(f *File) { f.Chain.BlockTimeSeconds = 1 }},
-		{`want "finalized" or, for a development`, func(f *File) { f.Chain.Finality = "safe" }, func(f *File) { f.Chain.Finality = "latest" }},
+		{`must be "finalized" or, for a development`, func(f *File) { f.Chain.Finality = "safe" }, func(f *File) { f.Chain.Finality = "latest" }},
 		{`whose latest block can be replaced: use "final`, func(f *File) { f.Chain.ID, f.Chain.Finality = 4217, "latest" }, func(f *File) { f.Chain.Finality = "finalized" }},
-		{`want "payment", "vault" or, for Tempo before T4`, func(f *File) { f.Chain.Lane = "fast" }, func(f *File) { f.Chain.Lane = "payment" }},
+		{`must be "payment", "vault" or, for Tempo before T4`, func(f *File) { f.Chain.Lane = "fast" }, func(f *File) { f.Chain.Lane = "payment" }},
 		{"two assets have this symbol: rename", func(f *File) { f.Assets[1].Symbol = "pathusd" }, func(f *File) { f.Assets[1].Symbol = "pathUSD2" }},
 		{"is listed twice: remove one", func(f *File) { f.Assets[1].Address = f.Assets[0].Address }, func(f *File) { f.Assets = f.Assets[:1] }},
-		{"at most 38 are possible", func(f *File) { f.Assets[0].Decimals = 39 }, func(f *File) { f.Assets[0].Decimals = 38 }},
-		{`want at least "1"`, func(f *File) { f.Assets[0].MinAmount = Amount{} }, func(f *File) { f.Assets[0].MinAmount = amount(1) }},
+		{"must be at most 38", func(f *File) { f.Assets[0].Decimals = 39 }, func(f *File) { f.Assets[0].Decimals = 38 }},
+		{`must be at least "1"`, func(f *File) { f.Assets[0].MinAmount = Amount{} }, func(f *File) { f.Assets[0].MinAmount = amount(1) }},
 		{`that a payment may use, such as "0"`, func(f *File) { f.Fees.MaxFeePerGas = nil }, func(f *File) { f.Fees.MaxFeePerGas = []Amount{{}} }},
 		{"0 is listed twice: remove one", func(f *File) { f.Fees.MaxFeePerGas[1] = Amount{} }, func(f *File) { f.Fees.MaxFeePerGas = f.Fees.MaxFeePerGas[1:] }},
 		{"let it start at 2000000000 or later", func(f *File) { f.Committees[1].Start = 5 }, func(f *File) { f.Committees[1].Start = 2_000_000_000 }},
@@ -56,7 +56,7 @@ func TestALineIsMendedAsItsErrorSays(t *testing.T) {
 		{"\nname = 'demo'", "\nname = demo", "line ", "\nname = 'demo'"},
 		{"\nname = 'demo'", "\nname = 5", "must be a quoted string", "\nname = '5'"},
 		{"min_amount = '1'", "min_amount = '1.5'", "expected decimal digits without a sign, point or exponent", "min_amount = '15'"},
-		{"fee_token = '0x20C0", "fee_token = '20C0", "want 0x and 40 hex digits", "fee_token = '0x20C0"},
+		{"fee_token = '0x20C0", "fee_token = '20C0", "expected 0x and 40 hex digits", "fee_token = '0x20C0"},
 	} {
 		file := strings.Replace(string(data), tt.right, tt.wrong, 1)
 		_, err := Parse([]byte(file))

@@ -155,7 +155,7 @@ func (l Limits) check(c Chain) error {
 	case l.MaxLifeSeconds > maxLife:
 		return fmt.Errorf("limits.max_life_seconds is %d: must be at most %d (one day)", l.MaxLifeSeconds, maxLife)
 	case l.MaxLifeSeconds < l.MinSettleSeconds+walletSlack:
-		return fmt.Errorf("limits.max_life_seconds is %d: must be at least %d, because wallets keep a margin of 5 s from both it and min_settle_seconds", l.MaxLifeSeconds, l.MinSettleSeconds+walletSlack)
+		return fmt.Errorf("limits.max_life_seconds is %d: wallets keep a margin of 5 s from both it and min_settle_seconds, so it must be at least %d", l.MaxLifeSeconds, l.MinSettleSeconds+walletSlack)
 	case l.SponsoredPerPayerPerHour == 0:
 		return fmt.Errorf("limits.sponsored_per_payer_per_hour is missing or 0: must be at least 1, or no payment can settle")
 	}
