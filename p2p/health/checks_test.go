@@ -36,7 +36,7 @@ func TestChainIsJudged(t *testing.T) {
 		return Clock(Block{50, 1_900_000_000}, time.Unix(1_900_000_000, 0).Add(d), 5*time.Second, was)
 	}
 	verify(t, map[string]findingCase{
-		"a new block":                 {head(2*time.Second, 5*time.Second), OK, "at height 50, that block arrived 2s ago"},
+		"a new block":                 {head(2*time.Second, 5*time.Second), OK, "at height 50; that block arrived 2s ago"},
 		"three block times":           {head(15*time.Second, 5*time.Second), OK, ""},
 		"more than three block times": {head(16*time.Second, 5*time.Second), Down, "no new block for 16s"},
 		"a slow chain":                {head(2*time.Minute, time.Minute), OK, ""},
