@@ -1,9 +1,7 @@
 package fastpay
 
 import (
-	"encoding/json"
 	"errors"
-	"os"
 	"testing"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -270,15 +268,5 @@ func TestFeeVectors(t *testing.T) {
 	payout := func(e *Envelope) { e.Payout = true }
 	vault := vectorOfFees(t, n, n.pay(t, 0, 1, 50, noMaxFee, paying(7_000)), n.pay(t, 1, 1, 9, noMaxFee, payout, paying(13_000), citingIDs(2)), n.pay(t, 2, 0, 1, noMaxFee, paying(0)))
 
-	have, err := json.MarshalIndent(map[string]feeVectors{"ordinary": ordinary, "vault": vault}, "", " ")
-	noError(t, err)
-	have = append(have, '\n')
-	if *update {
-		noError(t, os.WriteFile(file, have, 0o644))
-	}
-	want, err := os.ReadFile(file)
-	noError(t, err)
-	if string(have) != string(want) {
-		t.Errorf("%s differs from the encodings that the code produces", file)
-	}
+	requireGolden(t, file, " ", map[string]feeVectors{"ordinary": ordinary, "vault": vault})
 }

@@ -1,8 +1,9 @@
 package fastpay
 
 import (
+	"cmp"
 	"errors"
-	"sort"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -124,10 +125,9 @@ func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, erro
 // NewQC assembles a QC from verified certificates for tx, which may be in any order and contain duplicates. It uses
 // just enough of them, the heaviest validators first. It returns nil if their weight is below the quorum.
 func NewQC(c *Committee, tx *Tx, certificates []*Certificate) *QC {
-	byWeight := append([]*Certificate(nil), certificates...)
-	sort.SliceStable(byWeight, func(i, j int) bool {
-		wi, wj := c.Weight(byWeight[i].Signer()), c.Weight(byWeight[j].Signer())
-		return wi > wj || wi == wj && byWeight[i].Signer() < byWeight[j].Signer()
+	byWeight := slices.Clone(certificates)
+	slices.SortStableFunc(byWeight, func(a, b *Certificate) int {
+		return cmp.Or(cmp.Compare(c.Weight(b.Signer()), c.Weight(a.Signer())), a.Signer()-b.Signer())
 	})
 	qc := &QC{committee: c, tx: tx}
 	seen := make(map[int]bool)
@@ -145,9 +145,7 @@ func NewQC(c *Committee, tx *Tx, certificates []*Certificate) *QC {
 	if qc.weight < c.Quorum() || tx.CommitteeID() != c.ID() {
 		return nil
 	}
-	sort.Slice(qc.certificates, func(i, j int) bool {
-		return qc.certificates[i].Signer() < qc.certificates[j].Signer()
-	})
+	slices.SortFunc(qc.certificates, func(a, b *Certificate) int { return a.Signer() - b.Signer() })
 	return qc
 }
 

@@ -1,10 +1,7 @@
 package fastpay
 
 import (
-	"bytes"
 	"crypto/ed25519"
-	"encoding/json"
-	"os"
 	"testing"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -277,16 +274,4 @@ func makeVaultVectors(t testing.TB) vaultVectors {
 }
 
 // The vault encodings must not change by accident, because deployed contracts read them.
-func TestVaultVectors(t *testing.T) {
-	have, err := json.MarshalIndent(makeVaultVectors(t), "", " ")
-	noError(t, err)
-	have = append(have, '\n')
-	if *update {
-		noError(t, os.WriteFile(vaultVectorsFile, have, 0o644))
-	}
-	want, err := os.ReadFile(vaultVectorsFile)
-	noError(t, err)
-	if !bytes.Equal(have, want) {
-		t.Errorf("%s is no longer what the code makes", vaultVectorsFile)
-	}
-}
+func TestVaultVectors(t *testing.T) { requireGolden(t, vaultVectorsFile, " ", makeVaultVectors(t)) }

@@ -7,43 +7,48 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
-// An independent program recomputes the vectors from the specification.
 func TestVectorsAgreeWithAnIndependentProgram(t *testing.T) {
+	checkWithPython(t, vectorsFile, "topic_prefix", "quorum", "nonce_key", "home", "genesis", "foreign", "restart", "tx_id", "rlp", "fastpay_tx",
+		"leaves", "root", "paths", "digest", "weight", "bytes", "proposal", "succession", "gas")
+}
+
+func TestVaultVectorsAgreeWithAnIndependentProgram(t *testing.T) {
+	checkWithPython(t, vaultVectorsFile, "vault", "body", "context", "tx_id", "rlp", "fastpay_tx", "root", "digest", "bytes", "successor", "proposal", "succession")
+}
+
+// checkWithPython has an independent program recompute a file of vectors from the specification. The program must
+// accept the file, and must detect a change in each of the given fields.
+func checkWithPython(t *testing.T, vectors string, fields ...string) {
 	t.Parallel()
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Fatalf("%v: install Python 3", err)
 	}
-	run := func(file string) (string, error) {
-		out, err := exec.Command(python, "testdata/check_vectors.py", file).CombinedOutput()
-		return string(out), err
+	run := func(file string) ([]byte, error) {
+		return exec.Command(python, "testdata/check_vectors.py", file).CombinedOutput()
 	}
-	if out, err := run(vectorsFile); err != nil {
+	if out, err := run(vectors); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-
-	// The program must detect a change in any part.
-	text, err := os.ReadFile(vectorsFile)
+	text, err := os.ReadFile(vectors)
 	noError(t, err)
-	for _, field := range []string{
-		"topic_prefix", "quorum", "nonce_key", "home", "genesis", "foreign", "restart", "tx_id", "rlp", "fastpay_tx", "leaves", "root", "paths", "digest", "weight", "bytes",
-		"proposal", "succession", "gas",
-	} {
+	for _, field := range fields {
 		t.Run(field, func(t *testing.T) {
 			var tree map[string]any
 			noError(t, json.Unmarshal(text, &tree))
-			if !corrupt(tree, field) {
+			if !corrupt(tree, field) && !corrupt(tree["batch"], field) && !corrupt(tree["change"], field) {
 				t.Fatalf("no field %q in the vectors", field)
 			}
-			spoilt, err := json.Marshal(tree)
+			changed, err := json.Marshal(tree)
 			noError(t, err)
-			file := t.TempDir() + "/vectors.json"
-			noError(t, os.WriteFile(file, spoilt, 0o600))
+			file := filepath.Join(t.TempDir(), filepath.Base(vectors))
+			noError(t, os.WriteFile(file, changed, 0o600))
 			if out, err := run(file); err == nil {
-				t.Errorf("a changed %s is not found:\n%s", field, out)
+				t.Errorf("a changed %s is not detected:\n%s", field, out)
 			}
 		})
 	}

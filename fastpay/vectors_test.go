@@ -14,7 +14,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/vectors.json and testdata/qc.json from the code")
+var update = flag.Bool("update", false, "rewrite the vectors in testdata")
 
 const vectorsFile = "testdata/vectors.json"
 
@@ -266,24 +266,28 @@ func vectorOfBatch(c *Committee, ids []ID) batchVector {
 }
 
 // The protocol's encodings must not change by accident. A difference here is either a new protocol version or a bug.
-func TestVectors(t *testing.T) {
-	have, err := json.MarshalIndent(makeVectors(t), "", " ")
+func TestVectors(t *testing.T) { requireGolden(t, vectorsFile, " ", makeVectors(t)) }
+
+// requireGolden fails unless a file holds v as JSON. With -update it rewrites the file.
+func requireGolden(t *testing.T, file, indent string, v any) {
+	t.Helper()
+	have, err := json.MarshalIndent(v, "", indent)
 	noError(t, err)
 	have = append(have, '\n')
 	if *update {
-		noError(t, os.WriteFile(vectorsFile, have, 0o644))
+		noError(t, os.WriteFile(file, have, 0o644))
 	}
-	want, err := os.ReadFile(vectorsFile)
+	want, err := os.ReadFile(file)
 	noError(t, err)
 	if bytes.Equal(have, want) {
 		return
 	}
 	for i, line := range bytes.Split(have, []byte("\n")) {
 		if wanted := bytes.Split(want, []byte("\n")); i >= len(wanted) || !bytes.Equal(line, wanted[i]) {
-			t.Fatalf("%s line %d is no longer what the code makes: %s", vectorsFile, i+1, line)
+			t.Fatalf("%s line %d differs from the generated one: %s", file, i+1, line)
 		}
 	}
-	t.Fatalf("%s has lines that the code does not make", vectorsFile)
+	t.Fatalf("%s has extra lines", file)
 }
 
 // The QC of the vectors is also provided as a QC file, for parsers in other languages.
@@ -301,14 +305,5 @@ func TestQCFileVector(t *testing.T) {
 	noError(t, err)
 	qc, err := committee.ParseQC(v.QC.Bytes)
 	noError(t, err)
-	have, err := json.MarshalIndent(qc.File(), "", "  ")
-	noError(t, err)
-	have = append(have, '\n')
-	const file = "testdata/qc.json"
-	if *update {
-		noError(t, os.WriteFile(file, have, 0o644))
-	}
-	want, err := os.ReadFile(file)
-	noError(t, err)
-	equal(t, "QC file", string(have), string(want))
+	requireGolden(t, "testdata/qc.json", "  ", qc.File())
 }

@@ -73,12 +73,14 @@ type agreedMember struct {
 // finality and lane are the file's strings, except that a vault's lane is "vault" ("vault2" for version 2), a space and
 // the address. fifo is 1 or 0. Assets are sorted by address, fees by value and members by key; committees keep the
 // order of the file.
-func (f *File) Digest() common.Hash {
-	encoded, err := rlp.EncodeToBytes(f.agreement())
+func (f *File) Digest() common.Hash { return hashRLP(digestTag, f.agreement()) }
+
+func hashRLP(tag string, v any) common.Hash {
+	encoded, err := rlp.EncodeToBytes(v)
 	if err != nil {
 		panic("netfile: cannot encode the network as RLP: " + err.Error())
 	}
-	return fastpay.H(digestTag, encoded)
+	return fastpay.H(tag, encoded)
 }
 
 // laneText returns the lane as it appears in the digest.

@@ -3,9 +3,7 @@ package netfile
 import (
 	"fmt"
 
-	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/rlp"
 )
 
 const partTag = "allegro/v1/part"
@@ -26,13 +24,7 @@ const partTag = "allegro/v1/part"
 func (f *File) Parts() map[string]common.Hash {
 	a := f.agreement()
 	parts := make(map[string]common.Hash)
-	add := func(name string, values ...any) {
-		encoded, err := rlp.EncodeToBytes(append([]any{name}, values...))
-		if err != nil {
-			panic("netfile: cannot encode a part as RLP: " + err.Error())
-		}
-		parts[name] = fastpay.H(partTag, encoded)
-	}
+	add := func(name string, values ...any) { parts[name] = hashRLP(partTag, append([]any{name}, values...)) }
 	add("network", a.Version, a.ChainID, a.BlockTime, a.Finality, a.Lane, a.FIFO)
 	assets := make([]any, len(a.Assets))
 	for i := range a.Assets {
