@@ -490,7 +490,7 @@ func TestCutOffValidatorComesBack(t *testing.T) {
 	l.up()
 	l.signal("edgar", syscall.SIGSTOP)
 	_, failure := l.command(cli.ExitDeadline, "alice", "pay", "--to", "bob", "--amount", "10", "--timeout", "4s")
-	require.Contains(t, failure.Stderr, "1 of 2 votes, 2 are needed")
+	require.Contains(t, failure.Stderr, "1 of 2 votes, 2 needed")
 	require.Contains(t, failure.Stderr, "edgar")
 	require.NotContains(t, failure.Stderr, "dave:")
 	l.signal("edgar", syscall.SIGCONT)

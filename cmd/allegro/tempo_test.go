@@ -162,7 +162,7 @@ func TestTempoDecodeRefuses(t *testing.T) {
 		exit  int
 		says  string
 	}{
-		"no command":        {nil, nil, cli.ExitUsage, "wants one of its commands"},
+		"no command":        {nil, nil, cli.ExitUsage, "requires a command"},
 		"unknown command":   {[]string{"encode"}, nil, cli.ExitUsage, `has no command "encode"`},
 		"unknown flag":      {[]string{"decode", "--frobnicate"}, nil, cli.ExitUsage, "frobnicate"},
 		"no argument":       {[]string{"decode"}, nil, cli.ExitUsage, "got 0 arguments"},

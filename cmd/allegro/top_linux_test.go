@@ -178,7 +178,7 @@ func TestTopPlain(t *testing.T) {
 func TestTopUsage(t *testing.T) {
 	h, err := home.Create(filepath.Join(t.TempDir(), "carol"), home.DefaultConfig(p2p.RoleClient))
 	require.NoError(t, err)
-	command(t, nil, "top", "--home", h.Dir(), "--timeout", "10ms").expect(t, cli.ExitUnreachable, "no peer answers in home", "allegro client run")
+	command(t, nil, "top", "--home", h.Dir(), "--timeout", "10ms").expect(t, cli.ExitUnreachable, "no peer responded in home", "allegro client run")
 	command(t, nil, "top", "--home", h.Dir(), "--interval", "0s").expect(t, cli.ExitUsage, "must be positive")
 	command(t, nil, "top", "alice").expect(t, cli.ExitUsage, "takes no arguments")
 	command(t, nil, "top", "--home", t.TempDir()).expect(t, cli.ExitUsage, "is not a peer's home directory")

@@ -42,7 +42,7 @@ func TestWhyPrintsTheEvidence(t *testing.T) {
 		return strings.Join(strings.Fields(out.String()), " ")
 	}
 	for _, want := range []string{
-		"no vote seen, 1 of 2 votes, 2 are needed", "slot 3 of its lane, generation 0, valid before 2030-03-17T18:46:40Z, 1h0m0s after block 8", "relies on payment 0x2e",
+		"no vote seen, 1 of 2 votes, 2 needed", "slot 3 of its lane, generation 0, valid before 2030-03-17T18:46:40Z, 1h0m0s after block 8", "depends on payment 0x2e",
 		"another payment for its slot is 0x3f: ACCEPTED, votes: dave, edgar", "another payment for its slot is 0x4a: no vote seen, votes: none",
 		"which waits for payment 0x1d", "dave 1 yes since", "its vote", "edgar 1 no since", "9, finalized 8", `INSUFFICIENT_FUNDS: 3 units are spendable at block 8\x1b[2J (temporary)`,
 		"frank 2 no not since", "none: connection refused", "grace 1 no this peer", "heidi 1 no not yet",

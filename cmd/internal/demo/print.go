@@ -78,7 +78,7 @@ func (r *run) printEvent(e testnet.Event) {
 	case testnet.EventAccepted:
 		relies := ""
 		if len(e.Hop.Parents) > 0 {
-			relies = fmt.Sprintf("   relies on 0x%x…", e.Hop.Parents[0][:4])
+			relies = fmt.Sprintf("   depends on 0x%x…", e.Hop.Parents[0][:4])
 		}
 		r.line(e, "%s  ACCEPTED   height %d%s", hopText(e.Hop), e.Height, relies)
 	case testnet.EventCertified:

@@ -42,7 +42,7 @@ func printMessage(p cli.Printer, doc *document.Message) {
 	for _, tx := range doc.Content.Payments {
 		text := fmt.Sprintf("payment %s  %s → %s  %s", tx.TxID, p.Name(tx.From), p.Name(tx.To), format.Amount(tx.Amount, tx.Decimals, tx.Symbol))
 		if len(tx.Parents) > 0 {
-			text += fmt.Sprintf("  relies on %s, %s attached", strings.Join(tx.Parents, ", "), format.Plural(tx.QCs, "QC"))
+			text += fmt.Sprintf("  depends on %s, %s attached", strings.Join(tx.Parents, ", "), format.Plural(tx.QCs, "QC"))
 		}
 		fmt.Fprintf(p.Out, "    %s\n", text)
 	}

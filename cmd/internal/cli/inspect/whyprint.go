@@ -42,14 +42,14 @@ func printWhyStep(p cli.Printer, doc *document.Why, s *document.WhyStep) error {
 		fmt.Fprintf(p.Out, "  unknown to this peer\n")
 		return nil
 	}
-	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d are needed\n", p.Name(d.From), p.Name(d.To), format.Amount(d.Amount, d.Decimals, d.Symbol),
+	fmt.Fprintf(p.Out, "  %s → %s   %s   %s, %d of %d votes, %d needed\n", p.Name(d.From), p.Name(d.To), format.Amount(d.Amount, d.Decimals, d.Symbol),
 		format.Or(d.Stage, "no vote seen"), d.Weight, d.Total, d.Threshold)
 	fmt.Fprintf(p.Out, "  slot %s of its lane, generation %s, valid before %s%s\n", d.Seq, d.Restart, format.Date(d.ValidBefore), timeLeft(doc, d, d.ValidBefore))
 	if s.DeadlineOf != "" {
 		fmt.Fprintf(p.Out, "  deadline %s%s: payment %s expires then\n", why.DeadlineOf(d), timeLeft(doc, d, d.Deadline), s.DeadlineOf)
 	}
 	for _, parent := range d.Parents {
-		fmt.Fprintf(p.Out, "  relies on payment %s\n", parent)
+		fmt.Fprintf(p.Out, "  depends on payment %s\n", parent)
 	}
 	for _, r := range s.Rivals {
 		fmt.Fprintf(p.Out, "  another payment for its slot is %s: %s, votes: %s\n", r.TxID, format.Or(r.Stage, "no vote seen"), cmp.Or(strings.Join(r.Validators, ", "), "none"))
