@@ -15,15 +15,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// unreported simulates validators that withhold the history of added accounts until heard is closed.
+// unreported simulates validators that withhold the history of added accounts until reported is closed.
 type unreported struct {
 	noHistory
-	heard chan struct{}
+	reported chan struct{}
 }
 
 func (u unreported) AwaitAccount(ctx context.Context, _ common.Address) error {
 	select {
-	case <-u.heard:
+	case <-u.reported:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -37,7 +37,7 @@ func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
 	c := w.client(store)
-	members := unreported{heard: make(chan struct{})}
+	members := unreported{reported: make(chan struct{})}
 	c.guard.source = members
 	w.showBlock(c, 1, 1_000)
 	added := crypto.PubkeyToAddress(w.account(1).PublicKey)
@@ -62,7 +62,7 @@ func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
 
 	before := w.incoming(1, 5, 1_500, 1)
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(before)) }))
-	close(members.heard)
+	close(members.reported)
 	id, twice, err := c.PayOnce(t.Context(), "withdrawal 7", order)
 	require.NoError(t, err)
 	require.False(t, twice)
@@ -86,7 +86,7 @@ func TestAccountsHaveABound(t *testing.T) {
 
 	c := w.client(store)
 	c.accounts.list = make([]common.Address, MaxAccounts)
-	require.NoError(t, c.AddAccounts(w.account(0)), "it is known")
+	require.NoError(t, c.AddAccounts(w.account(0)), "a duplicate is skipped")
 	require.ErrorIs(t, c.AddAccounts(w.account(1)), ErrTooManyAccounts)
 	require.Error(t, c.checkAccount(crypto.PubkeyToAddress(w.account(1).PublicKey)))
 }
@@ -100,7 +100,7 @@ func TestWhoFollowsTheRemedyPaysOn(t *testing.T) {
 	require.NoError(t, c.AddAccounts(w.account(1)))
 	require.NoError(t, c.guard.awaitHistoryOf(t.Context(), c.Accounts()[1]))
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.incoming(1, 5, 1_500, 1))) }))
-	_, account, found := strings.Cut(c.accountHealth(health.OK).Remedy, "pay on: allegro account resume ")
+	_, account, found := strings.Cut(c.accountHealth(health.OK).Remedy, "then run: allegro account resume ")
 	require.True(t, found)
 	require.NoError(t, c.Resume(common.HexToAddress(account)))
 	require.Equal(t, health.OK, c.accountHealth(health.Down).Severity)

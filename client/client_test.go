@@ -209,15 +209,15 @@ func TestNothingIsSentBeforeItIsDurable(t *testing.T) {
 	require.Zero(t, c.sender.OnTheirWay())
 	c.replica.Read(func(b *fastpay.Board) {
 		for _, id := range b.Newest(1) {
-			require.ErrorContains(t, err, id.Hex(), "what is known is said")
+			require.ErrorContains(t, err, id.Hex(), "the error names the payment")
 		}
 	})
-	told, serr := c.replica.Sync(t.Context(), "peer", p2p.SyncRequest{Kind: p2p.SyncAccount, Account: c.Address(), Limit: 8})
+	synced, serr := c.replica.Sync(t.Context(), "peer", p2p.SyncRequest{Kind: p2p.SyncAccount, Account: c.Address(), Limit: 8})
 	require.NoError(t, serr)
-	require.Empty(t, told.Items, "others are told of it")
+	require.Empty(t, synced.Items, "the payment must not be served to other peers")
 	disk.broken.Store(false)
 	_, err = c.Pay(t.Context(), w.order(5))
-	require.ErrorIs(t, err, replica.ErrStoreFailed, "what is on the disk is unknown")
+	require.ErrorIs(t, err, replica.ErrStoreFailed, "the state of the disk is unknown")
 	require.ErrorIs(t, store.Close(), replica.ErrStoreFailed)
 
 	store = w.store(mem.CrashClone(vfs.CrashCloneCfg{}))
@@ -330,7 +330,7 @@ func TestOldUncertifiedPaymentsAreAskedFor(t *testing.T) {
 		require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.incoming(2+i, 5, 1_500, 1))) }))
 	}
 	r := refresher{c: c, lacking: make(map[fastpay.ID]bool)}
-	require.Empty(t, r.scan(), "it may be in the middle of its way")
+	require.Empty(t, r.scan(), "its votes may still be arriving")
 	require.Equal(t, []fastpay.ID{old.ID()}, r.scan())
 }
 

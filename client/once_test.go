@@ -102,7 +102,7 @@ func TestAnOrderIsRepeated(t *testing.T) {
 	first, err := c.Pay(t.Context(), order)
 	require.NoError(t, err)
 	late.Store(int64(repeatedAfter - 1))
-	require.Zero(t, repeats(c, order), "it may well be another one")
+	require.Zero(t, repeats(c, order), "an order that follows immediately is not a repeat")
 	late.Store(int64(repeatedAfter))
 	require.Equal(t, first, repeats(c, order))
 	for _, change := range []func(o *Order){
@@ -121,7 +121,7 @@ func TestAnOrderIsRepeated(t *testing.T) {
 	require.Equal(t, first, repeats(open(mem.CrashClone(vfs.CrashCloneCfg{})), again))
 
 	_, err = c.Pay(t.Context(), order)
-	require.NoError(t, err, "who does not ask pays")
+	require.NoError(t, err, "Pay does not check for repeats")
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddCertificate(w.vote(0, first, 1))) }))
 	require.Zero(t, repeats(c, order), "the first is certified, the second has just been made")
 }

@@ -23,16 +23,16 @@ func TestPaymentOnDiskAfterAFailureGoesOn(t *testing.T) {
 	c := w.client(store)
 	w.showBlock(c, 1, 1_000)
 	disk.broken.Store(true)
-	_, said := c.Pay(t.Context(), w.order(5))
-	require.ErrorContains(t, said, "it may be on disk")
+	_, failure := c.Pay(t.Context(), w.order(5))
+	require.ErrorContains(t, failure, "it may be on disk")
 	_ = store.Close()
 
 	store = w.store(mem)
 	defer func() { require.NoError(t, store.Close()) }()
 	c = w.client(store)
-	goesOn := c.sender.Unfinished()
-	require.Len(t, goesOn, 1, "the write reached this disk, only its sync failed")
-	require.ErrorContains(t, said, goesOn[0].Tx.ID().Hex())
+	resumed := c.sender.Unfinished()
+	require.Len(t, resumed, 1, "the write reached this disk, only its sync failed")
+	require.ErrorContains(t, failure, resumed[0].Tx.ID().Hex())
 }
 
 // Concurrent payments of one wallet get consecutive slots, share syncs, and all survive a restart.

@@ -98,14 +98,14 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 	require.NoError(t, l.Add(testRequest("new", 0), time.Unix(1300, 0)))
 	_, ok := l.ByNote(fastpay.NoteHash("sooner"))
 	require.False(t, ok)
-	require.NoError(t, l.Add(testRequest("later", 0), time.Unix(1300, 0)), "an expired one is replaced in its own place")
+	require.NoError(t, l.Add(testRequest("later", 0), time.Unix(1300, 0)), "an expired request with the same note is replaced without an eviction")
 	require.Len(t, l.List(), MaxRequests)
 	require.ErrorIs(t, l.Add(testRequest("newer", 0), time.Unix(1300, 0)), ErrTooManyRequests)
 	require.EqualValues(t, 1, testutil.ToFloat64(c.metrics.requestsDropped))
 
 	again, err := loadRequests(store, c.metrics.requestsDropped)
 	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"later", "new"}, notesOf(again), "the dropped one is tied to nothing any more")
+	require.ElementsMatch(t, []string{"later", "new"}, notesOf(again), "the evicted request is no longer active")
 	again.book = c.orders
 	var notes []string
 	for f := (RequestFilter{Limit: 1}); ; {
@@ -118,7 +118,7 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 			break
 		}
 	}
-	require.Equal(t, []string{"later", "new", "sooner", "later"}, notes, "the list has it for good, and the one that gave its note away")
+	require.Equal(t, []string{"later", "new", "sooner", "later"}, notes, "the list includes the evicted and the replaced request")
 }
 
 // fakeNotes holds the amounts paid, by note hash.
@@ -174,16 +174,16 @@ func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
 	require.Len(t, page, 2)
 	sum, err := l.Paid(&page[1])
 	require.NoError(t, err)
-	require.EqualValues(t, 10, sum.Uint64(), "the first one keeps what it was paid")
+	require.EqualValues(t, 10, sum.Uint64(), "the first request keeps its paid amount")
 
 	page, next, err := l.Page(RequestFilter{Limit: 5, Removed: true})
 	require.NoError(t, err)
 	require.Zero(t, next)
 	require.Len(t, page, 3)
-	require.True(t, page[1].Removed && !page[0].Removed && !page[2].Removed, "the second one was removed and is not forgotten")
+	require.True(t, page[1].Removed && !page[0].Removed && !page[2].Removed, "the second one was removed and is still listed")
 	sum, err = l.Paid(&page[1])
 	require.NoError(t, err)
-	require.EqualValues(t, 3, sum.Uint64(), "it keeps what it was paid too")
+	require.EqualValues(t, 3, sum.Uint64(), "it also keeps its paid amount")
 }
 
 // A request that could not be stored must not be visible, because a crash would lose it.
@@ -193,7 +193,7 @@ func TestARequestThatIsNotDurableIsNotMade(t *testing.T) {
 	store := w.store(errorfs.Wrap(vfs.NewMem(), disk))
 	l := w.client(store).Requests()
 	disk.broken.Store(true)
-	require.ErrorContains(t, l.Add(testRequest("INV-1", 0), time.Unix(1000, 0)), "could not be made durable")
+	require.ErrorContains(t, l.Add(testRequest("INV-1", 0), time.Unix(1000, 0)), "storing the payment request")
 	require.Empty(t, l.List())
 	require.Error(t, store.Close())
 }

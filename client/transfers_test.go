@@ -67,7 +67,7 @@ func TestAShopThatWasAwayForDaysGetsEachTransferOnce(t *testing.T) {
 	s, node := newShop(t), new(transferNode)
 	node.pay(100, s.Address(), 99)
 	s.restartOn(node)
-	require.Empty(t, s.readTo(100), "a new home begins at the present")
+	require.Empty(t, s.readTo(100), "a new home starts at the current block")
 	s.addInvoice("A", 2_000)
 	node.pay(101, s.Address(), 1)
 	node.pay(300_000, s.Address(), 2)

@@ -10,8 +10,8 @@ import (
 	"os"
 )
 
-// listenSocket opens the API's socket. A socket that a killed process left behind is in
-// the way; the home's lock says that nobody listens there.
+// listenSocket opens the control socket. It removes a socket that a killed process left behind, which is safe because
+// this process holds the home's lock.
 func (s *Server) listenSocket() (net.Listener, error) {
 	path, err := s.Home.SocketPath()
 	if err != nil {

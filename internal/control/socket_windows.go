@@ -12,7 +12,7 @@ import (
 // pipeBuffer is how many bytes either side can write before the other one reads.
 const pipeBuffer = 64 << 10
 
-// listenSocket opens the API's named pipe, for this user on this machine alone.
+// listenSocket opens the named pipe that serves as the control socket. Only this user on this machine can connect.
 func (s *Server) listenSocket() (net.Listener, error) {
 	path, err := s.Home.SocketPath()
 	if err != nil {

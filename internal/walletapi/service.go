@@ -52,7 +52,7 @@ type Wallet interface {
 	Books
 }
 
-// Books holds the operations for which package client has types of its own. They return JSON types instead.
+// Books holds the operations whose signatures in package client use that package's types. Here they use the JSON types.
 type Books interface {
 	// CheckAccount returns an error that wraps [ErrUnknownAccount] if the wallet has no key for an account.
 	CheckAccount(account common.Address) error

@@ -57,7 +57,7 @@ func (s socketAPI) showBalance(ctx context.Context, r *http.Request) (any, error
 	if err != nil {
 		return nil, invalid(err)
 	}
-	// The wallet may know few of the account's payments, because it need not be one of its own.
+	// The account may belong to another wallet, in which case this one has received few of its payments.
 	if err := s.wallet.Replica().FetchAccount(ctx, s.wallet.Node(), owner); err != nil {
 		logger.Debugw("fetching an account's payments failed", "error", err)
 	}

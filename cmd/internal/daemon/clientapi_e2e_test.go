@@ -99,11 +99,11 @@ func TestClientAPIAnswersAsDescribed(t *testing.T) {
 		web.events("?since=" + foreign)("reset")
 	}
 
-	anybody := web.with("Authorization", "")
-	require.Contains(t, string(anybody.call("/openapi.yaml", "", 200)), "- url: ./../..\n")
-	anybody.url = strings.TrimSuffix(anybody.url, "/api/v1")
-	require.Equal(t, strings.Replace(string(spec.text), "url: /\n", "url: .\n", 1), string(anybody.call("/openapi.yaml", "", 200)))
-	require.Empty(t, spec.left, "no test drives these operations")
+	anonymous := web.with("Authorization", "")
+	require.Contains(t, string(anonymous.call("/openapi.yaml", "", 200)), "- url: ./../..\n")
+	anonymous.url = strings.TrimSuffix(anonymous.url, "/api/v1")
+	require.Equal(t, strings.Replace(string(spec.text), "url: /\n", "url: .\n", 1), string(anonymous.call("/openapi.yaml", "", 200)))
+	require.Empty(t, spec.left, "no test covers these operations")
 }
 
 func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {

@@ -48,7 +48,7 @@ func TestClientAPIRefuses(t *testing.T) {
 	office.key("k").fails("/payments", payment, 403, "DAILY_LIMIT")
 	office.fails("/payments", payment, 400, "BAD_REQUEST")
 	office.fails("/invoices/7/refunds", "{}", 400, "BAD_REQUEST")
-	for _, bad := range []struct{ path, body, says string }{
+	for _, bad := range []struct{ path, body, message string }{
 		{"/invoices", `{"number":"8","amount":"10.50"}`, "write 10500000"},
 		{"/invoices", `{"number":"8","amount":"0"}`, "must be at least"},
 		{"/invoices", `{"number":"8","amount":"1","asset":"EUR"}`, "pathUSD"},
@@ -66,7 +66,7 @@ func TestClientAPIRefuses(t *testing.T) {
 		{"/events?since=7", "", "event id"},
 		{"/events?types=head", "", "invoice"},
 	} {
-		require.Contains(t, office.key("k").fails(bad.path, bad.body, 400, "BAD_REQUEST").Message, bad.says)
+		require.Contains(t, office.key("k").fails(bad.path, bad.body, 400, "BAD_REQUEST").Message, bad.message)
 	}
 }
 

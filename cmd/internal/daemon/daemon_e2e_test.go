@@ -40,12 +40,12 @@ func TestClockThatIsOffIsTold(t *testing.T) {
 	self := w.wait(ahead, "block")
 	require.True(t, *self.Running.Signing)
 	require.Len(t, self.Running.Problems, 1)
-	require.Regexp(t, `clock is 5m\d+s ahead of the chain's: set it`, self.Running.Problems[0])
+	require.Regexp(t, `clock is 5m\d+s ahead of the chain's: set the clock`, self.Running.Problems[0])
 
 	behind := w.run(w.home(p2p.RoleAggregator, "olivia"), func() time.Time { return time.Now().Add(-5 * time.Minute) })
 	w.wait(behind, "block")
 	self = w.wait(behind, "block")
-	require.Regexp(t, `clock is (4m5\d|5m\d+)s behind the chain's: set it`, strings.Join(self.Running.Problems, "\n")) // it also has no connections
+	require.Regexp(t, `clock is (4m5\d|5m\d+)s behind the chain's: set the clock`, strings.Join(self.Running.Problems, "\n")) // it also has no connections
 }
 
 // After the last epoch has ended, waiting for a quorum fails with the reason, and the peer is not ready.
@@ -76,10 +76,10 @@ func TestErrorsOfTheAPI(t *testing.T) {
 	to := "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"
 	id := "0x" + strings.Repeat("ab", 32)
 	for _, c := range []struct {
-		name string
-		do   func() error
-		code string
-		says string
+		name    string
+		do      func() error
+		code    string
+		message string
 	}{
 		{"not a client", func() error {
 			return validator.Post(t.Context(), api.RoutePayments, "", api.PayRequest{To: to, Amount: "1", Auto: true}, new(document.Payment))
@@ -142,7 +142,7 @@ func TestErrorsOfTheAPI(t *testing.T) {
 			var failure *api.Error
 			require.ErrorAs(t, err, &failure)
 			require.Equal(t, c.code, failure.Code, failure.Message)
-			require.Contains(t, failure.Message, c.says)
+			require.Contains(t, failure.Message, c.message)
 			if errors.Is(err, fastpay.InsufficientFunds) {
 				require.Equal(t, "1000000", failure.Fields.Amounts["needed"])
 			}

@@ -71,7 +71,7 @@ func TestLookingIntoAPeer(t *testing.T) {
 	err := dave.Lines(t.Context(), api.RouteTail, url.Values{"topic": {"blocks"}}, nil)
 	require.ErrorAs(t, err, &failure)
 	require.Equal(t, api.CodeUsage, failure.Code)
-	require.ErrorContains(t, err, "this peer has tx, cert, head, evidence")
+	require.ErrorContains(t, err, "its topics are tx, cert, head, evidence")
 }
 
 // A peer that is disconnected loses its connection, and a client dials its validators again.

@@ -37,7 +37,7 @@ func TestTooManyReadersOfGossip(t *testing.T) {
 	var failure *api.Error
 	require.ErrorAs(t, err, &failure)
 	require.Equal(t, api.CodeBusy, failure.Code)
-	require.ErrorContains(t, err, "too many gossip readers")
+	require.ErrorContains(t, err, "too many gossip readers: the limit is 8, close one of them")
 }
 
 // A request that is rejected unread is answered at once, because a command sends its body only after "100 Continue".

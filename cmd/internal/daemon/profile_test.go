@@ -21,7 +21,7 @@ func TestProfilesAreServedOnTheSocketAlone(t *testing.T) {
 	client := w.run(h, time.Now)
 	profile, err := client.Raw(t.Context(), api.RouteProfile, "goroutine", nil)
 	require.NoError(t, err)
-	require.True(t, bytes.HasPrefix(profile, []byte{0x1f, 0x8b}), "it is no gzip, as profiles are")
+	require.True(t, bytes.HasPrefix(profile, []byte{0x1f, 0x8b}), "a profile must be gzip-compressed")
 
 	running, err := h.Running()
 	require.NoError(t, err)
