@@ -11,7 +11,7 @@ import (
 func TestDemoRefusesChainsWithoutSubBlocks(t *testing.T) {
 	command(t, nil, "demo", "--lane", "sideways").expect(t, cli.ExitUsage, `lane "sideways" is unknown`)
 	for want, args := range map[string][]string{
-		"the chain has no sub-block lanes, which ended with T4":                                   nil,
+		"the chain has no sub-block lanes, which hardfork T4 removed":                             nil,
 		"the chain has no node for dave: start it with allegro devchain --fork t3 --validator 0x": {"--fork", "t3"},
 	} {
 		d := startDevchain(t, io.Discard, args...)

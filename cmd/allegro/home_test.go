@@ -71,7 +71,7 @@ func TestOpenHome(t *testing.T) {
 	command(t, nil, "config", "get", "node.role", "--home", h.Dir()).expect(t, cli.ExitOK, "client")
 	missing := filepath.Join(h.Dir(), "no one's")
 	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage,
-		missing+" is not a peer's home directory", "hint: allegro init --role ROLE --home '"+strings.ReplaceAll(missing, "'", `'\''`)+"' makes one there")
+		missing+" is not a peer's home directory", "hint: allegro init --role ROLE --home '"+strings.ReplaceAll(missing, "'", `'\''`)+"' creates one")
 	t.Setenv("ALLEGRO_HOME", h.Dir())
 	command(t, nil, "config", "get", "node.role").expect(t, cli.ExitOK, "client")
 	command(t, nil, "config", "get", "node.role", "--home", missing).expect(t, cli.ExitUsage, missing)
@@ -152,7 +152,7 @@ func TestKeysOfARunningPeer(t *testing.T) {
 	command(t, nil, "key", "new", "--kind", "p2p", "--home", h.Dir()).expect(t, cli.ExitUsage, held...)
 	r := command(t, nil, "config", "set", "log.level", "debug", "--home", h.Dir())
 	r.expect(t, cli.ExitOK, "log.level = debug")
-	if !strings.Contains(r.stderr, "(allegro validator run, since") || !strings.Contains(r.stderr, "when it is started again") {
+	if !strings.Contains(r.stderr, "(allegro validator run, since") || !strings.Contains(r.stderr, "restart it to apply the change") {
 		t.Errorf("standard error says %q", r.stderr)
 	}
 	require.NoError(t, lock.Free())

@@ -170,7 +170,7 @@ func TestTempoDecodeRefuses(t *testing.T) {
 		"odd hex":           {[]string{"decode", good[:len(good)-1]}, nil, cli.ExitUsage, "an odd number"},
 		"no hex":            {[]string{"decode", "0x76zz"}, nil, cli.ExitUsage, "character 3 of 4 is not a hex digit"},
 		"empty":             {[]string{"decode", "0x"}, nil, cli.ExitUsage, "no bytes"},
-		"another type":      {[]string{"decode", "0x02c0"}, nil, cli.ExitUsage, "type byte 0x02, want 0x76"},
+		"another type":      {[]string{"decode", "0x02c0"}, nil, cli.ExitUsage, "type byte 0x02, expected 0x76"},
 		"trailing byte":     {[]string{"decode", good + "00"}, nil, cli.ExitUsage, "after the transaction at byte"},
 		"truncated":         {[]string{"decode", good[:len(good)-2]}, nil, cli.ExitUsage, "transaction at byte 1"},
 		"missing fields":    {[]string{"decode", "0x76c20180"}, nil, cli.ExitUsage, "max_fee_per_gas at byte 4: missing"},

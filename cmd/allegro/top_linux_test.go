@@ -168,7 +168,7 @@ func TestTopPlain(t *testing.T) {
 	}
 
 	h = peerWithSnapshots(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
-	command(t, nil, "top", "--plain", "--home", h.Dir()).expect(t, cli.ExitUnreachable, "the peer does not answer: it answered 503")
+	command(t, nil, "top", "--plain", "--home", h.Dir()).expect(t, cli.ExitUnreachable, "the peer does not respond: it returned status 503")
 	release := make(chan struct{})
 	defer close(release)
 	h = peerWithSnapshots(t, func(w http.ResponseWriter, _ *http.Request) { <-release })
