@@ -9,12 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
-	"github.com/holiman/uint256"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/stretchr/testify/require"
-
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -22,6 +16,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
 )
 
 // settlementLab is a network in which the test signs Alice's payments and no wallet settles anything.
@@ -39,14 +37,13 @@ type settlementLab struct {
 func inSettlementLab(t *testing.T, lane netfile.Lane, change func(*testnet.Config), run func(*settlementLab)) {
 	t.Helper()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 90, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 90, func(cfg *testnet.Config) {
 			cfg.Lane, cfg.Aggregators, cfg.Clients = lane, 0, []testnet.Account{{Name: "alice", Balance: 1_000 * testnet.Dollar}}
 			if change != nil {
 				change(cfg)
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("alice").Stop())
 		l := &settlementLab{virtual: v, t: t, ctx: ctx, dave: v.Peer("dave"), alice: v.manualPayer(t, "alice"), courier: v.stranger(t, ctx, "courier", nil)}
 		waitBlocks(t, ctx, l.dave, 1)
@@ -72,9 +69,6 @@ func (l *settlementLab) next(life uint64) *fastpay.Tx {
 	env.Amount, env.Fee = *uint256.NewInt(1), l.Committee().Fees().Max()
 	if life > 0 {
 		env.ValidBefore = uint64(time.Now().Unix()) + life
-	}
-	if l.Committee().LaneKind() == fastpay.VaultLane {
-		env.MaxFee.Clear()
 	}
 	l.last = l.alice.sign(l.t, env)
 	return l.last
@@ -114,33 +108,6 @@ func (l *settlementLab) finalized(tx *fastpay.Tx) {
 	waitStage(l.t, l.ctx, l.dave, tx.ID(), fastpay.StageFinalized)
 }
 
-// total sums a metric over the validators.
-func (l *settlementLab) total(name string, labels prometheus.Labels) (sum float64) {
-	for _, p := range l.validators() {
-		sum += metric(l.t, p, name, labels)
-	}
-	return sum
-}
-
-// sponsorBalance returns the balance of a validator's sponsor at the newest block.
-func (l *settlementLab) sponsorBalance(name string) int64 {
-	chain := l.Chain.Dial(tempo.Options{Now: time.Now})
-	defer chain.Close()
-	head, err := chain.Header(l.ctx, tempo.Latest)
-	require.NoError(l.t, err)
-	held, err := chain.BalanceAt(l.ctx, head.Number, head.Hash, testnet.FeeToken, crypto.PubkeyToAddress(l.sponsors[name].PublicKey))
-	require.NoError(l.t, err)
-	return int64(held.Uint64())
-}
-
-// severity returns the severity of one of Dave's health conditions.
-func (l *settlementLab) severity(name string) health.Severity {
-	all := l.dave.Health()
-	i := slices.IndexFunc(all, func(c health.Condition) bool { return c.Name == name })
-	require.GreaterOrEqual(l.t, i, 0, "there is no condition %s", name)
-	return all[i].Severity
-}
-
 // fundSponsors sets every sponsor's initial balance.
 func fundSponsors(cfg *testnet.Config, units uint64) {
 	cfg.EditChain = func(c *devchain.Config) {
@@ -172,20 +139,14 @@ func (n closedNode) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, 
 
 // closeNodes puts every validator behind a closedNode.
 func closeNodes(cfg *testnet.Config, open *atomic.Bool) {
-	edit := cfg.EditValidator
-	cfg.EditValidator = func(name string, c *validator.Config) {
-		c.Chain = closedNode{c.Chain.(*tempo.Chain), open}
-		if edit != nil {
-			edit(name, c)
-		}
-	}
+	editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = closedNode{c.Chain.(*tempo.Chain), open} })
 }
 
 func TestEmptySponsorGivesNoVote(t *testing.T) {
 	t.Parallel()
 	inBothLabs(t, func(cfg *testnet.Config) { fundSponsors(cfg, 1) }, func(l *settlementLab) {
 		require.True(l.t, l.courier.refused(l.t, l.ctx, "dave", fastpay.SponsorUnfunded, l.next(0)).Retryable)
-		require.Equal(l.t, health.Down, l.severity("sponsor"))
+		require.Equal(l.t, health.Down, conditionOf(l.t, l.dave, "sponsor").Severity)
 		require.Equal(l.t, 1.0, metric(l.t, l.dave, "allegro_settle_sponsor_dry", nil))
 	})
 }
@@ -221,17 +182,17 @@ func TestBudgetBoundsTheLoss(t *testing.T) {
 		cfg.Validators = 1
 		cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.Budget = budget }
 	}, func(l *settlementLab) {
-		before := l.sponsorBalance("dave")
+		before := l.sponsorBalance(l.t, l.ctx, "dave")
 		for l.courier.submit(l.t, l.ctx, "dave", l.next(0)).Reject == nil {
 			l.finalized(l.last)
 			time.Sleep(time.Second) // of virtual time: the block is booked
 		}
 		l.courier.refused(l.t, l.ctx, "dave", fastpay.BudgetExhausted, l.last)
-		spent := before - l.sponsorBalance("dave")
+		spent := before - l.sponsorBalance(l.t, l.ctx, "dave")
 		require.Positive(l.t, spent)
 		require.LessOrEqual(l.t, spent, int64(budget))
-		require.Equal(l.t, float64(spent), l.total("allegro_settle_gas_spent_units_total", nil))
-		require.Equal(l.t, health.Down, l.severity("budget"))
+		require.Equal(l.t, float64(spent), l.total(l.t, "allegro_settle_gas_spent_units_total", nil))
+		require.Equal(l.t, health.Down, conditionOf(l.t, l.dave, "budget").Severity)
 
 		require.NoError(l.t, l.dave.Stop())
 		l.restart(l.t, "dave", l.disks["dave"])
@@ -254,10 +215,10 @@ func TestFeesRenewTheBudget(t *testing.T) {
 		l.finalized(l.certify(payments, 0))
 		waitBlocks(l.t, l.ctx, l.dave, 1)
 		fee := l.Committee().Fees().Max()
-		require.Equal(l.t, payments*fee.Float64(), l.total("allegro_settle_fees_earned_units_total", nil))
-		require.Greater(l.t, l.total("allegro_settle_gas_spent_units_total", nil), float64(budget)/2)
-		require.Equal(l.t, float64(budget), l.total("allegro_settle_budget_remaining_units", nil))
-		require.Equal(l.t, health.OK, l.severity("income"))
+		require.Equal(l.t, payments*fee.Float64(), l.total(l.t, "allegro_settle_fees_earned_units_total", nil))
+		require.Greater(l.t, l.total(l.t, "allegro_settle_gas_spent_units_total", nil), float64(budget)/2)
+		require.Equal(l.t, float64(budget), l.total(l.t, "allegro_settle_budget_remaining_units", nil))
+		require.Equal(l.t, health.OK, conditionOf(l.t, l.dave, "income").Severity)
 	})
 }
 
@@ -266,7 +227,7 @@ func TestFeesBelowTheGasAreReported(t *testing.T) {
 	inBothLabs(t, func(cfg *testnet.Config) { cfg.Validators, cfg.Fees = 1, fastpay.Fees{Base: *uint256.NewInt(1)} }, func(l *settlementLab) {
 		l.finalized(l.certify(75, 0))
 		waitBlocks(l.t, l.ctx, l.dave, 1)
-		require.Equal(l.t, health.Degraded, l.severity("income"))
+		require.Equal(l.t, health.Degraded, conditionOf(l.t, l.dave, "income").Severity)
 	})
 }
 
@@ -329,10 +290,10 @@ func TestVoidedPaymentsAreNotPaidFor(t *testing.T) {
 		waitBlocks(l.t, l.ctx, l.dave, 1)
 		last := l.certify(50, 0)
 		waitBlocks(l.t, l.ctx, l.dave, 8)
-		require.Equal(l.t, 8.0, l.total("allegro_settle_submissions_total", prometheus.Labels{"result": "ok"}))
+		require.Equal(l.t, 8.0, l.total(l.t, "allegro_settle_submissions_total", prometheus.Labels{"result": "ok"}))
 		require.Equal(l.t, fastpay.StageCertified, stage(l.dave, last.ID()))
 		done, _ := l.dave.Validator.Submission(last.ID())
 		require.Equal(l.t, "skipped", done.Result)
-		require.Equal(l.t, float64(l.sponsorBalance("dave")), l.total("allegro_settle_budget_remaining_units", nil))
+		require.Equal(l.t, float64(l.sponsorBalance(l.t, l.ctx, "dave")), l.total(l.t, "allegro_settle_budget_remaining_units", nil))
 	})
 }

@@ -14,9 +14,8 @@ import (
 func TestAggregatorCatchesUpFromSeveralValidators(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, four)
+		v := startReady(t, ctx, 1, four)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		disk := v.crash(t, "olivia")
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		var missed []fastpay.ID

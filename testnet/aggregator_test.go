@@ -21,9 +21,8 @@ import (
 func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, nil)
+		v := startReady(t, ctx, 1, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		olivia := v.Peer("olivia")
 		var early []replica.Record
 		res, err := v.Play(ctx, func(e testnet.Event) {
@@ -92,9 +91,8 @@ func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 func TestAggregatorKeepsWhatItShowed(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
-		v := startVirtual(t, seed, nil)
+		v := startReady(t, ctx, seed, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		random := rand.New(rand.NewPCG(seed, 3))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		t1 := pay(t, ctx, alice, bob, 10)

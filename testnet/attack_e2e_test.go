@@ -93,9 +93,8 @@ func attacked(cfg *testnet.Config) {
 func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, attacked)
+		v := startReady(t, ctx, 1, attacked)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		require.NoError(t, v.Peer("mallory").Stop())
 		mallory, dave := v.manualPayer(t, "mallory"), v.Peer("dave")
@@ -211,9 +210,8 @@ func TestSubmitsAreRefusedWithTheCause(t *testing.T) {
 func TestBadGossipCostsTheSenderOnly(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 2, attacked)
+		v := startReady(t, ctx, 2, attacked)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
 		require.NoError(t, v.Peer("mallory").Stop())
 		mallory := v.manualPayer(t, "mallory")

@@ -5,11 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/holiman/uint256"
-	"github.com/stretchr/testify/require"
 )
 
 // score returns a peer's gossipsub score for a neighbour.
@@ -27,11 +24,7 @@ func payCents(t *testing.T, ctx context.Context, from, to *testnet.Peer, cents u
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	id, err := from.Client.Pay(ctx, client.Order{
-		To: to.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(cents * testnet.Dollar / 100),
-		Parents: client.Parents{Auto: true},
-	})
-	require.NoError(t, err)
+	id := payNow(t, ctx, from, to, cents)
 	requireStage(t, ctx, to, id, fastpay.StageCertified)
 	return id
 }

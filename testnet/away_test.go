@@ -16,9 +16,8 @@ import (
 func TestAShopThatWasAwayTakesALaneInItsOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 21, four)
+		v := startReady(t, ctx, 21, four)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		waitStage(t, ctx, bob, payCents(t, ctx, alice, bob, 1), fastpay.StageFinalized)
 		v.cutOff("bob")

@@ -118,12 +118,12 @@ func TestValidatorsDoNotOutbidThemselves(t *testing.T) {
 				first := l.certify(1, 0)
 				last := l.certify(payments-1, 0)
 				require.Positive(l.t, metric(l.t, l.dave, "allegro_settle_backlog_seconds", nil))
-				require.Equal(l.t, health.Degraded, l.severity("backlog"))
+				require.Equal(l.t, health.Degraded, conditionOf(l.t, l.dave, "backlog").Severity)
 				l.finalized(last)
 				require.EqualValues(l.t, tempo.UsualTip, log.highestTip())
 				require.EqualValues(l.t, payments, submissions(l.t, l.dave)+submissions(l.t, l.Peer("edgar")))
 				require.LessOrEqual(l.t, outcome(l.t, l.dave, last.ID())-outcome(l.t, l.dave, first.ID()), uint64(8))
-				require.Equal(l.t, health.OK, l.severity("backlog"))
+				require.Equal(l.t, health.OK, conditionOf(l.t, l.dave, "backlog").Severity)
 			})
 		})
 	}
@@ -148,7 +148,7 @@ func TestDisplacedBatchesRaiseTheTip(t *testing.T) {
 		l.fillBlocks(vaultlist.BlockGas - 100_000)
 		l.finalized(l.certify(25, 0))
 		require.EqualValues(l.t, 4*tempo.UsualTip, log.highestTip())
-		require.EqualValues(l.t, 4*tempo.UsualTip, l.total("allegro_settle_tip_attodollars", nil))
+		require.EqualValues(l.t, 4*tempo.UsualTip, l.total(l.t, "allegro_settle_tip_attodollars", nil))
 		sent := log.all()
 		require.Less(l.t, sent[len(sent)-1].Gas, uint64(vaultlist.DefaultMaxGas/3))
 	})
@@ -179,11 +179,11 @@ func TestSmallestPaymentsLeaveValidatorsNoPoorer(t *testing.T) {
 			c.Settlement.Budget = validator.DefaultBudget(netfile.Chain{ID: 4217})
 		}
 	}, func(l *settlementLab) {
-		before := map[string]int64{"dave": l.sponsorBalance("dave"), "edgar": l.sponsorBalance("edgar")}
+		before := map[string]int64{"dave": l.sponsorBalance(l.t, l.ctx, "dave"), "edgar": l.sponsorBalance(l.t, l.ctx, "edgar")}
 		l.finalized(l.certify(10_000, 0))
 		waitBlocks(l.t, l.ctx, l.dave, 2)
 		for name, held := range before {
-			profit := l.sponsorBalance(name) - held
+			profit := l.sponsorBalance(l.t, l.ctx, name) - held
 			l.t.Logf("%s has gained %d units", name, profit)
 			require.GreaterOrEqual(l.t, profit, int64(0), name)
 			p := l.Peer(name)

@@ -47,12 +47,11 @@ func (v *virtual) head(t *testing.T, ctx context.Context, member string, view fa
 func TestOneDishonestMemberStopsNothing(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 40, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 40, func(cfg *testnet.Config) {
 			attacked(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		first := qc(t, bob, payCents(t, ctx, alice, bob, 1))
 		var page atomic.Uint64

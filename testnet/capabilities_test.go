@@ -32,7 +32,7 @@ type forwardingChain struct {
 func TestWrappedChain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 70, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 70, func(cfg *testnet.Config) {
 			quickEpochs(cfg)
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				chain := c.Chain.(*tempo.Chain)
@@ -43,7 +43,6 @@ func TestWrappedChain(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		for _, p := range v.validators() {
 			conditions := p.Health()
 			i := slices.IndexFunc(conditions, func(c health.Condition) bool { return c.Name == "capabilities" })
@@ -58,12 +57,7 @@ func TestWrappedChain(t *testing.T) {
 		}
 
 		p := v.propose(t, "dave", uint64(time.Now().Unix())+45, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
-		for _, peer := range v.validators()[:3] {
-			_, err := peer.Validator.Successions().Await(ctx, p.Hash())
-			require.NoError(t, err)
-			_, err = peer.Validator.Approve(ctx, p.Hash())
-			require.NoError(t, err)
-		}
+		v.approve(t, ctx, p, v.validators()[:3])
 		time.Sleep(90 * time.Second)
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		qc, err := bob.Client.QC(payCents(t, ctx, alice, bob, 1))

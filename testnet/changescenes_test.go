@@ -224,14 +224,13 @@ func (w *recorder) pages(t *testing.T, ctx context.Context, v *virtual, p *testn
 // attacked plays the scenes with a malicious peer, payer and validator, and with nodes that accept no transactions.
 func (w *recorder) attacked(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 51, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 51, func(cfg *testnet.Config) {
 			attacked(cfg)
 			closeNodes(cfg, new(atomic.Bool))
 			cfg.EditClient = func(_ string, c *client.Config) { c.Node.Limits.Queue = 4 }
 			cfg.EditAggregator = func(_ string, c *aggregator.Config) { c.Limits.StrayVotes = fastpay.MaxBatch }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
 		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		var peers []*testnet.Peer
@@ -323,12 +322,11 @@ func (v *virtual) publishStrayVotes(t *testing.T, ctx context.Context, by *p2p.N
 func (w *recorder) unfunded(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		k := w.begin(t, runningDry)
-		v := startVirtual(t, 52, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 52, func(cfg *testnet.Config) {
 			cfg.Validators = 1
 			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.Sponsor = unfundedKey(t) }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		k.started(t, v.Peer("dave"))
 		k.await(t)
 	})

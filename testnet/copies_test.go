@@ -15,9 +15,8 @@ import (
 func TestARestoredWalletPaysOnFromWhatItSigned(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 18, nil)
+		v := startReady(t, ctx, 18, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		old := v.disks["alice"].CrashClone(vfs.CrashCloneCfg{})
 		first := pay(t, ctx, alice, bob, 4)
@@ -37,9 +36,8 @@ func TestARestoredWalletPaysOnFromWhatItSigned(t *testing.T) {
 func TestTwoWalletsOfOneAccountDoNotConvictIt(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 19, nil)
+		v := startReady(t, ctx, 19, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		waitStage(t, ctx, bob, pay(t, ctx, alice, bob, 1), fastpay.StageFinalized)
 

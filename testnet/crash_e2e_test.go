@@ -35,13 +35,12 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		disk, signer := &cutDisk{}, &cutSigner{}
-		v := startVirtual(t, 5, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 5, func(cfg *testnet.Config) {
 			faulty(disk, signer)(cfg)
 			cfg.Clients = []testnet.Account{{Name: "alice", Balance: testnet.Dollar}, {Name: "bob", Balance: testnet.Dollar}, {Name: "carol", Balance: testnet.Dollar}}
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		for _, p := range v.Clients() {
 			require.NoError(t, p.Stop())
 		}
@@ -98,12 +97,11 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 func TestTornDiskKeepsEveryVote(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 6, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 6, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		random := rand.New(rand.NewPCG(6, 6))
 		var ids []fastpay.ID
@@ -154,12 +152,11 @@ func TestTornDiskKeepsEveryVote(t *testing.T) {
 func TestRolledBackDiskAbstains(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 9, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 9, func(cfg *testnet.Config) {
 			attacked(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		require.NoError(t, v.Peer("mallory").Stop())
 		mallory := v.manualPayer(t, "mallory")
@@ -208,13 +205,12 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		disk, signer := &cutDisk{}, &cutSigner{}
-		v := startVirtual(t, 7, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 7, func(cfg *testnet.Config) {
 			attacked(cfg)
 			faulty(disk, signer)(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
 		require.NoError(t, v.Peer("mallory").Stop())
 		mallory := v.manualPayer(t, "mallory")
@@ -268,7 +264,7 @@ func TestFullDiskIsSaid(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var full atomic.Bool
 		names, stores := []string{"dave", "alice", "olivia"}, make(map[string]*replica.Store)
-		v := startVirtual(t, 11, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 11, func(cfg *testnet.Config) {
 			fs := cfg.FS
 			cfg.FS = func(name string) vfs.FS {
 				return errorfs.Wrap(fs(name), errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -283,7 +279,6 @@ func TestFullDiskIsSaid(t *testing.T) {
 			cfg.EditAggregator = func(name string, c *aggregator.Config) { stores[name] = c.Store }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		first := pay(t, ctx, alice, bob, 1)
 		requireStage(t, ctx, bob, first, fastpay.StageFinalized)

@@ -135,9 +135,8 @@ func TestOtherChainIsRefused(t *testing.T) {
 		disk := v.crash(t, "dave")
 		v.close(t)
 
-		w := startVirtual(t, 8, small)
+		w := startReady(t, ctx, 8, small)
 		defer w.close(t)
-		require.NoError(t, w.WaitReady(ctx))
 		w.crash(t, "dave")
 		w.restart(t, "dave", disk)
 		w.wantErr = validator.ErrOtherChain
@@ -154,14 +153,13 @@ func TestOtherChainIsRefused(t *testing.T) {
 func TestGoneReceiverIsSaid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 12, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 12, func(cfg *testnet.Config) {
 			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
 			cfg.EditClient = func(_ string, c *client.Config) {
 				c.Deliverer = orders.DelivererFunc(func(context.Context, fastpay.ID, orders.Message) error { return orders.ErrGone })
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		bob := v.Peer("bob")
 		require.NotContains(t, failingConditions(bob), "receiver")
 		id := pay(t, ctx, v.Peer("alice"), bob, 1)

@@ -22,12 +22,11 @@ func crowd(cfg *testnet.Config) {
 func TestACrowdIsToldAtOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
 			crowd(cfg)
 			cfg.Clients[0].Balance = 100 * testnet.Dollar
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		time.Sleep(5 * time.Second) // meshes are pruned
 		payer := v.Clients()[0]
 		trip := v.roundTrip(t, ctx, payer)
@@ -51,9 +50,8 @@ func TestACrowdIsToldAtOnce(t *testing.T) {
 func TestAPayeeThatWasKilledIsStillTold(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, crowd)
+		v := startReady(t, ctx, 1, crowd)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		payer, payee := v.Clients()[0], v.Clients()[10].Name
 		trip := v.roundTrip(t, ctx, payer)
 		for range 5 {

@@ -30,14 +30,6 @@ func inBothKinds(t *testing.T, run func(t *testing.T, ctx context.Context, lane 
 	}
 }
 
-// signIn signs a payment for either kind of network.
-func (h *manualPayer) signIn(t *testing.T, lane netfile.Lane, env fastpay.Envelope) *fastpay.Tx {
-	if lane == netfile.VaultLane {
-		return h.signFree(t, env)
-	}
-	return h.sign(t, env)
-}
-
 // voteEverywhere submits a payment to every validator and requires its vote.
 func (s *stranger) voteEverywhere(t *testing.T, ctx context.Context, v *virtual, tx *fastpay.Tx) {
 	t.Helper()
@@ -50,13 +42,12 @@ func (s *stranger) voteEverywhere(t *testing.T, ctx context.Context, v *virtual,
 // cites the first. Her next payment settles.
 func TestRefusedPaymentHoldsUpNoSettlement(t *testing.T) {
 	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
-		v := startVirtual(t, 81, func(cfg *testnet.Config) { four(cfg); cfg.Lane = lane })
+		v := startReady(t, ctx, 81, func(cfg *testnet.Config) { four(cfg); cfg.Lane = lane })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("alice").Stop())
 		alice, s := v.manualPayer(t, "alice"), v.stranger(t, ctx, "mallory", nil)
 
-		first := alice.signIn(t, lane, alice.envelope(common.Address{1}, 1))
+		first := alice.sign(t, alice.envelope(common.Address{1}, 1))
 		s.voteEverywhere(t, ctx, v, first)
 		for _, p := range v.validators() {
 			waitStage(t, ctx, p, first.ID(), fastpay.StageFinalized)
@@ -65,17 +56,17 @@ func TestRefusedPaymentHoldsUpNoSettlement(t *testing.T) {
 
 		key := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte("an empty account")))
 		empty := &manualPayer{key, crypto.PubkeyToAddress(key.PublicKey), alice.rules, v}
-		unfunded := empty.signIn(t, lane, empty.envelope(alice.address, 1))
+		unfunded := empty.sign(t, empty.envelope(alice.address, 1))
 		env := alice.envelope(common.Address{2}, 1)
 		env.Parents, env.Restart = []fastpay.ID{unfunded.ID()}, first.Envelope().ValidBefore // so it is no equivocation
-		late := alice.signIn(t, lane, env)
+		late := alice.sign(t, env)
 		for _, p := range v.validators() {
 			require.NotNil(t, s.submit(t, ctx, p.Name, unfunded).Reject)
 			require.NotNil(t, s.submit(t, ctx, p.Name, late).Reject)
 		}
 
 		// The payee runs no wallet, so only the validators can settle.
-		paid := alice.signIn(t, lane, alice.after(first, common.Address{3}, 10))
+		paid := alice.sign(t, alice.after(first, common.Address{3}, 10))
 		s.voteEverywhere(t, ctx, v, paid)
 		waitStage(t, ctx, v.Peer("dave"), paid.ID(), fastpay.StageFinalized)
 		v.requireSound(t)
@@ -86,31 +77,35 @@ func TestRefusedPaymentHoldsUpNoSettlement(t *testing.T) {
 // as it does when a flood evicts it: here by being given only the QC of the payment that cites it.
 func TestUnknownParentHoldsUpNoSettlement(t *testing.T) {
 	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
-		v := startVirtual(t, 83, func(cfg *testnet.Config) { cfg.Validators, cfg.Lane = 1, lane })
+		v := startReady(t, ctx, 83, func(cfg *testnet.Config) { cfg.Validators, cfg.Lane = 1, lane })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("alice").Stop())
 		alice, dave := v.manualPayer(t, "alice"), v.Peer("dave")
 		env := alice.envelope(common.Address{1}, 1)
 		env.Parents = []fastpay.ID{{1}}
-		paid := alice.signIn(t, lane, env)
-		proof := v.forgeQC(t, ctx, v.Committee(), paid)
+		paid := alice.sign(t, env)
+		proof := v.forgeQC(t, ctx, v.Committee(), paid, "dave")
 		require.NoError(t, dave.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(proof)) }))
 		waitStage(t, ctx, dave, paid.ID(), fastpay.StageFinalized)
 	})
 }
 
-// forgeQC signs a QC with the key of Dave, a committee's only member, bypassing his validator.
-func (v *virtual) forgeQC(t *testing.T, ctx context.Context, c *fastpay.Committee, tx *fastpay.Tx) *fastpay.QC {
+// forgeQC signs a QC with the keys of all members of a committee, bypassing their validators.
+func (v *virtual) forgeQC(t *testing.T, ctx context.Context, c *fastpay.Committee, tx *fastpay.Tx, signers ...string) *fastpay.QC {
 	t.Helper()
-	if c.LaneKind() != fastpay.VaultLane {
-		return fastpay.NewQC(c, tx, []*fastpay.Certificate{v.batch(t, ctx, "dave", tx.ID()).Certificate(0)})
+	root, err := c.BatchRoot([]fastpay.ID{tx.ID()})
+	require.NoError(t, err)
+	certificates := make([]*fastpay.Certificate, len(signers))
+	for _, name := range signers {
+		key := v.signers[name].Key()
+		index, _ := c.Index(key[:])
+		signature, err := v.signers[name].(validator.VaultSigner).SignVaultVotes(ctx, c, 1, root) // signs for both kinds of committee
+		require.NoError(t, err)
+		votes, err := fastpay.NewBatch(c, index, []fastpay.ID{tx.ID()}, signature)
+		require.NoError(t, err)
+		certificates[index] = votes.Certificate(0)
 	}
-	signature, err := v.signers["dave"].(validator.VaultSigner).SignVaultVotes(ctx, c, 1, tx.ID())
-	require.NoError(t, err)
-	votes, err := fastpay.NewBatch(c, 0, []fastpay.ID{tx.ID()}, signature)
-	require.NoError(t, err)
-	return fastpay.NewQC(c, tx, []*fastpay.Certificate{votes.Certificate(0)})
+	return fastpay.NewQC(c, tx, certificates)
 }
 
 // Nora has replaced Dave. His old key then votes for a payment that names his committee and is valid for an hour, which the
@@ -131,11 +126,11 @@ func TestVaultPayeeTakesNothingOfARelievedCommittee(t *testing.T) {
 		alice := v.manualPayer(t, "alice")
 		env := alice.envelope(v.Peer("bob").Client.Address(), 10)
 		env.ValidBefore = uint64(time.Now().Unix()) + 3600
-		paid := alice.signFree(t, env)
-		proof := v.forgeQC(t, ctx, old, paid)
+		paid := alice.sign(t, env)
+		proof := v.forgeQC(t, ctx, old, paid, "dave")
 
 		// Any payment may carry QCs. Nora refuses this one and keeps the QC, and Bob receives it when he next catches up.
-		carrier := alice.signFree(t, alice.after(paid, v.Peer("bob").Client.Address(), 1))
+		carrier := alice.sign(t, alice.after(paid, v.Peer("bob").Client.Address(), 1))
 		results, err := s.Submit(ctx, nora.Node.ID(), []fastpay.Payment{{Tx: carrier, Parents: []*fastpay.QC{proof}}})
 		require.NoError(t, err)
 		require.NotNil(t, results[0].Reject)

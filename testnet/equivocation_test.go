@@ -20,12 +20,11 @@ import (
 func TestSecondPaymentForASlotNeverCertifies(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 3, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 3, func(cfg *testnet.Config) {
 			attacked(cfg)
 			cfg.EditFile = shortLives
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		require.NoError(t, v.Peer("mallory").Stop())
 		mallory := v.manualPayer(t, "mallory")
@@ -108,12 +107,11 @@ func (v *virtual) requireConvicted(t *testing.T, ctx context.Context, s *strange
 func TestUnluckyPayerPaysAgainAfterExpiry(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 4, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 4, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.EditFile = shortLives
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 
 		once := func() (fastpay.ID, bool) {

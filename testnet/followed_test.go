@@ -22,11 +22,11 @@ func awaitRemedy(t *testing.T, ctx context.Context, p *testnet.Peer, condition, 
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
-	for said := remedy + "?"; said != remedy; time.Sleep(time.Second) {
-		require.NoError(t, ctx.Err(), "the remedy of %s for %s is %q, want %q", p.Name, condition, said, remedy)
+	for got := remedy + "?"; got != remedy; time.Sleep(time.Second) {
+		require.NoError(t, ctx.Err(), "the remedy of %s for %s is %q, want %q", p.Name, condition, got, remedy)
 		for _, c := range p.Health() {
 			if c.Name == condition {
-				said = c.Remedy
+				got = c.Remedy
 			}
 		}
 	}
@@ -37,7 +37,7 @@ func awaitRemedy(t *testing.T, ctx context.Context, p *testnet.Peer, condition, 
 func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 71, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 71, func(cfg *testnet.Config) {
 			quickEpochs(cfg)
 			limits := cfg.EditFile
 			cfg.EditFile = func(f *netfile.File) {
@@ -46,7 +46,6 @@ func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		time.Sleep(21 * time.Second)
 		const remedy = "have the validators' operators choose the next committee (allegro committee propose)"
@@ -72,9 +71,8 @@ func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
 func TestMissingValidatorsAreBroughtBack(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 72, four)
+		v := startReady(t, ctx, 72, four)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		dave := v.Peer("dave")
 		edgar := v.crash(t, "edgar")
 		awaitRemedy(t, ctx, dave, "quorum", "restore the missing validators")
@@ -100,7 +98,7 @@ func TestASilentValidatorKnowsWhy(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		power := newPowerSwitch(true)
-		v := startVirtual(t, 73, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 73, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				if name == "edgar" {
@@ -110,7 +108,6 @@ func TestASilentValidatorKnowsWhy(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		const remedy = "run allegro doctor on those validators; messages that gossip misses arrive later by sync"
 		power.off()
 		v.restart(t, "edgar", v.crash(t, "edgar"))
@@ -128,7 +125,7 @@ func TestAValidatorThatHasForgottenVotesGetsAnotherKey(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		next := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 		var rotated bool
-		v := startVirtual(t, 74, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 74, func(cfg *testnet.Config) {
 			quickEpochs(cfg)
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				if name == "dave" && rotated {
@@ -137,7 +134,6 @@ func TestAValidatorThatHasForgottenVotesGetsAnotherKey(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		old := v.disks["dave"].CrashClone(vfs.CrashCloneCfg{})
 		waitStage(t, ctx, v.Peer("bob"), payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1), fastpay.StageFinalized)
 		v.crash(t, "dave")

@@ -11,8 +11,10 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -117,6 +119,9 @@ func (h *manualPayer) after(tx *fastpay.Tx, to common.Address, dollars uint64) f
 
 func (h *manualPayer) sign(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
 	t.Helper()
+	if h.rules.LaneKind() == fastpay.VaultLane {
+		env.MaxFee.Clear() // a vault payment has no gas price
+	}
 	tx, err := h.rules.SignTx(env, h.key)
 	require.NoError(t, err)
 	return tx
@@ -315,4 +320,32 @@ func hasLabels(m *dto.Metric, want prometheus.Labels) bool {
 // syncIDs returns a sync request for payments.
 func syncIDs(ids ...fastpay.ID) p2p.SyncRequest {
 	return p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: ids}
+}
+
+// total returns the sum of a metric over the validators.
+func (v *virtual) total(t *testing.T, name string, labels prometheus.Labels) (sum float64) {
+	for _, p := range v.validators() {
+		sum += metric(t, p, name, labels)
+	}
+	return sum
+}
+
+// conditionOf returns one of a peer's health conditions.
+func conditionOf(t *testing.T, p *testnet.Peer, name string) health.Condition {
+	t.Helper()
+	all := p.Health()
+	i := slices.IndexFunc(all, func(c health.Condition) bool { return c.Name == name })
+	require.GreaterOrEqual(t, i, 0, "%s has no condition %s", p.Name, name)
+	return all[i]
+}
+
+// sponsorBalance returns the balance of a validator's sponsor at the newest block.
+func (v *virtual) sponsorBalance(t *testing.T, ctx context.Context, name string) int64 {
+	chain := v.Chain.Dial(tempo.Options{Now: time.Now})
+	defer chain.Close()
+	head, err := chain.Header(ctx, tempo.Latest)
+	require.NoError(t, err)
+	held, err := chain.BalanceAt(ctx, head.Number, head.Hash, testnet.FeeToken, crypto.PubkeyToAddress(v.sponsors[name].PublicKey))
+	require.NoError(t, err)
+	return int64(held.Uint64())
 }

@@ -21,7 +21,7 @@ func TestAShopIsToldOfNotes(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		accepted := make(chan []byte, 16)
-		v := startVirtual(t, 1, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.EditClient = func(_ string, cfg *client.Config) {
 				cfg.Deliverer = orders.DelivererFunc(func(_ context.Context, _ fastpay.ID, m orders.Message) error {
@@ -33,7 +33,6 @@ func TestAShopIsToldOfNotes(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, order := v.Peer("alice"), orderOf(v.Peer("bob"), 1)
 		send := func(text string, want notes.Delivery) fastpay.ID {
 			order.Note = text
@@ -44,7 +43,7 @@ func TestAShopIsToldOfNotes(t *testing.T) {
 			require.Equal(t, want, delivery)
 			return id
 		}
-		told := func(id fastpay.ID) string {
+		delivered := func(id fastpay.ID) string {
 			var d orders.Document
 			for d.TxID != id.Hex() {
 				select {
@@ -59,17 +58,17 @@ func TestAShopIsToldOfNotes(t *testing.T) {
 		}
 
 		order.HashOnly = true
-		require.Empty(t, told(send("kept back", "")))
+		require.Empty(t, delivered(send("kept back", "")))
 		order.HashOnly = false
-		require.Equal(t, "Rent for May", told(send("Rent for May", notes.Sent)))
+		require.Equal(t, "Rent for May", delivered(send("Rent for May", notes.Sent)))
 
 		disk := v.crash(t, "bob")
 		v.crash(t, "grace")
 		missed, behind := send("while you were out", notes.Sent), send("", "")
 		waitStage(t, ctx, alice, behind, fastpay.StageFinalized)
 		v.restart(t, "bob", disk)
-		require.Equal(t, "while you were out", told(missed))
-		require.Empty(t, told(behind), "it does not overtake the one that waits for its text")
+		require.Equal(t, "while you were out", delivered(missed))
+		require.Empty(t, delivered(behind), "it does not overtake the one that waits for its text")
 
 		order.To = common.HexToAddress("0xb0b0000000000000000000000000000000000001")
 		waitStage(t, ctx, alice, send("to nobody's peer", notes.NoKey), fastpay.StageFinalized)

@@ -26,7 +26,7 @@ func TestPaymentsDuringAChainOutage(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		power := newPowerSwitch(true)
-		v := startVirtual(t, 20, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 20, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.Aggregators = 0
 			behindSwitch(power)(cfg)
@@ -37,7 +37,6 @@ func TestPaymentsDuringAChainOutage(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		waitBlocks(t, ctx, alice, 2)
 		time.Sleep(time.Second) // in the middle of a block

@@ -133,12 +133,11 @@ func TestValidatorsWaitForTheirNode(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		power := newPowerSwitch(false)
-		v := startVirtual(t, 21, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 21, func(cfg *testnet.Config) {
 			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
 			behindSwitch(power)(cfg)
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		hand := v.stranger(t, ctx, "stranger", nil)
 		id := payNow(t, ctx, alice, bob, 1000)

@@ -19,11 +19,10 @@ func TestPayersGoOnWhereNodesPruneReceipts(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		const kept = 4
-		v := startVirtual(t, 61, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 61, func(cfg *testnet.Config) {
 			cfg.EditChain = func(c *devchain.Config) { c.KeepReceipts = kept }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		waitStage(t, ctx, bob, payCents(t, ctx, alice, bob, 100), fastpay.StageFinalized)
 		waitBlocks(t, ctx, bob, 3*kept)
@@ -37,10 +36,6 @@ func TestPayersGoOnWhereNodesPruneReceipts(t *testing.T) {
 		waitBoard(t, ctx, bob, "the vote of every validator", func(b *fastpay.Board) bool {
 			return len(b.Certificates(again)) == v.Committee().Len()
 		})
-		told := false
-		for _, c := range v.Peer("dave").Health() {
-			told = told || c.Name == "history" && c.Severity == health.Degraded
-		}
-		require.True(t, told, "the peer reports the pruned receipts")
+		require.Equal(t, health.Degraded, conditionOf(t, v.Peer("dave"), "history").Severity, "the peer reports the pruned receipts")
 	})
 }

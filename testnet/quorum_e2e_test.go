@@ -18,9 +18,8 @@ import (
 func TestThreeOfFourSuffice(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 10, four)
+		v := startReady(t, ctx, 10, four)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		v.crash(t, "edgar")
 		time.Sleep(10 * time.Second)
 		res, err := v.Play(ctx, func(testnet.Event) {})
@@ -38,9 +37,8 @@ func TestThreeOfFourSuffice(t *testing.T) {
 func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 11, nil)
+		v := startReady(t, ctx, 11, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		disk := v.crash(t, "edgar")
 		id := pay(t, ctx, alice, bob, 10)
@@ -61,9 +59,8 @@ func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
 func TestPartitionHeals(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 12, four)
+		v := startReady(t, ctx, 12, four)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		v.net.Partition([]string{"dave", "carol", "olivia"}, []string{"edgar", "frank", "grace", "alice", "bob"})
 
@@ -117,12 +114,11 @@ func (v *virtual) requireAgreement(t *testing.T, ctx context.Context, ids ...fas
 func TestLateJoinersSeeTheSame(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 13, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 13, func(cfg *testnet.Config) {
 			attacked(cfg)
 			cfg.EditFile = shortLives
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		for _, name := range []string{"mallory", "bob", "olivia"} {
 			require.NoError(t, v.Peer(name).Stop())
@@ -133,8 +129,8 @@ func TestLateJoinersSeeTheSame(t *testing.T) {
 
 		settled := payNow(t, ctx, alice, bob, 300)
 		waitStage(t, ctx, alice, settled, fastpay.StageFinalized)
-		lost, rival := mallory.sign(t, mallory.envelope(to, 1)), mallory.sign(t, mallory.envelope(alice.Client.Address(), 1))
-		hand.split(t, ctx, lost, rival)
+		lost, conflicting := mallory.sign(t, mallory.envelope(to, 1)), mallory.sign(t, mallory.envelope(alice.Client.Address(), 1))
+		hand.split(t, ctx, lost, conflicting)
 		findStage(t, ctx, alice, lost.ID(), fastpay.StageExpired)
 		fresh := payNow(t, ctx, alice, bob, 700)
 
@@ -147,7 +143,7 @@ func TestLateJoinersSeeTheSame(t *testing.T) {
 		for _, p := range []*testnet.Peer{late, v.Peer("olivia")} {
 			waitStage(t, ctx, p, settled, fastpay.StageFinalized)
 			waitStage(t, ctx, p, lost.ID(), fastpay.StageExpired)
-			findStage(t, ctx, p, rival.ID(), fastpay.StageExpired)
+			findStage(t, ctx, p, conflicting.ID(), fastpay.StageExpired)
 			waitBoard(t, ctx, p, "evidence", func(b *fastpay.Board) bool { return len(b.Evidence()) == 1 })
 		}
 		next := payNow(t, ctx, late, alice, 1500)
@@ -164,12 +160,11 @@ func TestLateJoinersSeeTheSame(t *testing.T) {
 func TestPaymentsInAnyOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 14, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 14, func(cfg *testnet.Config) {
 			attacked(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
 		require.NoError(t, v.Peer("alice").Stop())
 		require.NoError(t, v.Peer("bob").Stop())

@@ -20,12 +20,11 @@ func TestUncertifiedPaymentOfAPayerThatIsGone(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		disk, signer := &cutDisk{}, &cutSigner{}
-		v := startVirtual(t, 15, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 15, func(cfg *testnet.Config) {
 			faulty(disk, signer)(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		bob := v.Peer("bob")
 		require.NoError(t, v.Peer("alice").Stop())
 		alice := v.manualPayer(t, "alice")
@@ -49,9 +48,8 @@ func TestUncertifiedPaymentOfAPayerThatIsGone(t *testing.T) {
 func TestPaymentSurvivesItsPayersCrash(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 16, nil)
+		v := startReady(t, ctx, 16, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		before := v.disks["alice"].CrashClone(vfs.CrashCloneCfg{})
 
@@ -93,9 +91,8 @@ func TestPaymentSurvivesItsPayersCrash(t *testing.T) {
 func TestWalletRefusesWhatCannotBePaid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 17, nil)
+		v := startReady(t, ctx, 17, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		order := func(change func(*client.Order)) client.Order {
 			o := orderOf(bob, 100)

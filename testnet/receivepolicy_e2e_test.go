@@ -36,9 +36,8 @@ func evidence(t *testing.T, p *testnet.Peer, id fastpay.ID) fastpay.StageEvidenc
 func TestRefusedPaymentIsNotCertified(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 37, withPolicies)
+		v := startReady(t, ctx, 37, withPolicies)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		payCents(t, ctx, alice, bob, 100) // all peers now know the pair of accounts
 		v.refuses(t, ctx, v.manualPayer(t, "bob"), 0, common.Address{})
@@ -64,9 +63,8 @@ func TestRefusedPaymentIsNotCertified(t *testing.T) {
 func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 38, withPolicies)
+		v := startReady(t, ctx, 38, withPolicies)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol, payee := v.Peer("alice"), v.Peer("bob"), v.Peer("carol"), v.manualPayer(t, "bob")
 		findStage(t, ctx, bob, payCents(t, ctx, alice, bob, 100), fastpay.StageFinalized)
 
@@ -91,7 +89,7 @@ func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
 		}
 		made := record(first)
 		require.True(t, made.Final)
-		require.False(t, made.CameToNothing(), "the payer's next payment works")
+		require.False(t, made.CameToNothing(), "a payer that paid again would pay twice")
 
 		v.call(t, ctx, payee, ownKey, 1, tempo.ReceivePolicyGuard, tempo.EncodeClaim(payee.address, []byte(made.Evidence.Receipt)))
 		waitBlocks(t, ctx, alice, 3)
@@ -106,12 +104,11 @@ func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
 func TestFirstRefusedPaymentRunsOutOfGas(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 39, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 39, func(cfg *testnet.Config) {
 			withPolicies(cfg)
 			cfg.EditFile = func(f *netfile.File) { f.Committees[0].GasLimit, f.Committees[0].TipPerGas = 0, netfile.Amount{} }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		waitBlocks(t, ctx, bob, 1)
 		v.refuses(t, ctx, v.manualPayer(t, "bob"), 0, common.Address{})

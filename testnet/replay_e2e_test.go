@@ -17,9 +17,8 @@ func TestRewoundSceneStartsWithTheNextBlock(t *testing.T) {
 	for name, edit := range map[string]func(*testnet.Config){"payment": nil, "vault": takingBack} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, ctx context.Context) {
-				v := startVirtual(t, 1, edit)
+				v := startReady(t, ctx, 1, edit)
 				defer v.close(t)
-				require.NoError(t, v.WaitReady(ctx))
 				_, err := v.Play(ctx, func(testnet.Event) {})
 				require.NoError(t, err)
 				for range 2 { // the second one finds nothing to do

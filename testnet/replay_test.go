@@ -16,9 +16,8 @@ import (
 func TestSceneCanBePlayedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, nil)
+		v := startReady(t, ctx, 1, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		res, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
@@ -47,11 +46,10 @@ func TestSceneCanBePlayedAgain(t *testing.T) {
 func TestReplaySaysWhenMoneyIsShort(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
 			cfg.Clients = []testnet.Account{{Name: "alice", Balance: testnet.Dollar}, {Name: "bob", Balance: 5 * testnet.Dollar}, {Name: "carol", Balance: 4 * testnet.Dollar}}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		carol := v.Peer("carol").Client
 		away := func() {
 			id, err := carol.Pay(ctx, client.Order{

@@ -23,9 +23,8 @@ func TestSceneWithFees(t *testing.T) {
 		t.Run(string(lane), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				fees := netfile.DefaultFees(lane)
-				v := startVirtual(t, 1, func(cfg *testnet.Config) { cfg.Lane, cfg.Fees, cfg.Aggregators = lane, fees, 0 })
+				v := startReady(t, ctx, 1, func(cfg *testnet.Config) { cfg.Lane, cfg.Fees, cfg.Aggregators = lane, fees, 0 })
 				defer v.close(t)
-				require.NoError(t, v.WaitReady(ctx))
 				res, err := v.Play(ctx, func(testnet.Event) {})
 				require.NoError(t, err)
 				require.Equal(t, testnet.Pass, res.Verdict, res.Reason)

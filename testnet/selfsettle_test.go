@@ -4,15 +4,9 @@ package testnet_test
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/holiman/uint256"
-	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/acceptance"
@@ -21,10 +15,10 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/allegro-p2p/allegro/validator"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -33,38 +27,21 @@ const (
 	metricSelfFees    = "allegro_client_self_settle_fees_units_total"
 )
 
-// mutedNode is a validator's node that serves reads and, while muted, accepts no transactions.
-type mutedNode struct {
-	*tempo.Chain
-	muted *atomic.Bool
-}
-
-func (n mutedNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
-	hashes, errs := n.SendAll(ctx, [][]byte{raw})
-	return hashes[0], errs[0]
-}
-
-func (n mutedNode) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error) {
-	if n.muted.Load() {
-		return make([]common.Hash, len(raws)), slices.Repeat([]error{errors.New("the node is muted")}, len(raws))
-	}
-	return n.Chain.SendAll(ctx, raws)
-}
-
 // shops is a network whose wallets accept payments at CERTIFIED.
 type shops struct {
 	*virtual
-	muted atomic.Bool
+	accepts atomic.Bool // the validators' nodes accept transactions
 }
 
 // startShops starts such a network. caps are fee caps that differ from the default, by wallet.
 func startShops(t *testing.T, ctx context.Context, kind func(*testnet.Config), caps map[string]uint64) *shops {
 	t.Helper()
 	s := new(shops)
+	s.accepts.Store(true)
 	s.virtual = startVirtual(t, 91, func(cfg *testnet.Config) {
 		cfg.Aggregators = 0
 		kind(cfg)
-		cfg.EditValidator = func(_ string, c *validator.Config) { c.Chain = mutedNode{c.Chain.(*tempo.Chain), &s.muted} }
+		closeNodes(cfg, &s.accepts)
 		cfg.EditClient = func(name string, c *client.Config) {
 			if cfg.Lane != netfile.VaultLane {
 				c.Policy = acceptance.Policy{{At: fastpay.StageCertified}}
@@ -88,14 +65,6 @@ func (s *shops) giveFeeToken(t *testing.T, ctx context.Context, name string) {
 	id, err := clientvault.Withdraw(ctx, p.Client, s.rules(t), p.Client.Address(), testnet.Asset, uint256.NewInt(testnet.Dollar))
 	require.NoError(t, err)
 	waitStage(t, ctx, p, id, fastpay.StageFinalized)
-}
-
-func selfSettlementOf(t *testing.T, p *testnet.Peer) health.Condition {
-	t.Helper()
-	conditions := p.Health()
-	i := slices.IndexFunc(conditions, func(c health.Condition) bool { return c.Name == "self-settlement" })
-	require.NotEqual(t, -1, i)
-	return conditions[i]
 }
 
 func inAccounts(*testnet.Config) {}
@@ -128,7 +97,7 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 		s := startShops(t, ctx, kind, nil)
 		defer s.close(t)
 		s.giveFeeToken(t, ctx, "carol")
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		first := pay(t, ctx, s.Peer("alice"), s.Peer("bob"), 10)
 		waitStage(t, ctx, s.Peer("bob"), first, fastpay.StageCertified)
 		second := pay(t, ctx, s.Peer("bob"), s.Peer("carol"), 12)
@@ -147,7 +116,7 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 		waitBlocks(t, ctx, carol, 4)
 		require.EqualValues(t, 2, metric(t, carol, metricSelfSettled, nil))
 		require.Positive(t, metric(t, carol, metricSelfFees, nil))
-		require.Equal(t, health.OK, selfSettlementOf(t, carol).Severity)
+		require.Equal(t, health.OK, conditionOf(t, carol, "self-settlement").Severity)
 		all, err := carol.Client.Orders().List("", 10)
 		require.NoError(t, err)
 		require.Equal(t, second, all[0].ID)
@@ -164,7 +133,7 @@ func TestPayeeSettlesAloneBesideIdleValidators(t *testing.T) {
 		s := startShops(t, ctx, kind, nil)
 		defer s.close(t)
 		s.giveFeeToken(t, ctx, "bob")
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		bob := s.Peer("bob")
 		id := pay(t, ctx, s.Peer("alice"), bob, 1)
 		require.True(t, acceptsWithin(t, bob, id, 4*time.Second))
@@ -179,7 +148,7 @@ func TestPayeeSettlesAloneBeforeAnEarlyDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		s := startShops(t, ctx, func(cfg *testnet.Config) { cfg.EditFile = shortLives }, nil)
 		defer s.close(t)
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		bob := s.Peer("bob")
 		id := pay(t, ctx, s.Peer("alice"), bob, 1)
 		require.True(t, acceptsWithin(t, bob, id, 4*time.Second))
@@ -229,7 +198,7 @@ func TestPayeeKeepsItsFeeCap(t *testing.T) {
 		const oneMaximumFee = 19_500
 		s := startShops(t, ctx, inAccounts, map[string]uint64{"bob": oneMaximumFee + 10})
 		defer s.close(t)
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		waitStage(t, ctx, s.Peer("bob"), pay(t, ctx, s.Peer("alice"), s.Peer("bob"), 1), fastpay.StageFinalized)
 		s.restart(t, "bob", s.crash(t, "bob"))
 
@@ -237,7 +206,7 @@ func TestPayeeKeepsItsFeeCap(t *testing.T) {
 		id := pay(t, ctx, s.Peer("carol"), bob, 1)
 		waitBlocks(t, ctx, bob, 20)
 		require.Equal(t, fastpay.StageCertified, stage(bob, id))
-		condition := selfSettlementOf(t, bob)
+		condition := conditionOf(t, bob, "self-settlement")
 		require.Equal(t, health.Degraded, condition.Severity)
 		require.Contains(t, condition.Text, "left under the fee cap")
 	})
@@ -249,15 +218,15 @@ func TestSelfSettlementSparesPromisedMoney(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		s := startShops(t, ctx, inAccounts, map[string]uint64{"carol": 0})
 		defer s.close(t)
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		bob := s.Peer("bob")
 		out := pay(t, ctx, bob, s.Peer("carol"), 5)
 		in := pay(t, ctx, s.Peer("alice"), bob, 1)
 		waitBlocks(t, ctx, bob, 20)
-		require.Contains(t, selfSettlementOf(t, bob).Text, "has 0 that are not promised")
+		require.Contains(t, conditionOf(t, bob, "self-settlement").Text, "has 0 that are not promised")
 		s.requireBalances(t, ctx, bob, map[string]uint64{"bob": 5 * testnet.Dollar})
 
-		s.muted.Store(false)
+		s.accepts.Store(true)
 		waitStage(t, ctx, bob, out, fastpay.StageFinalized)
 		waitStage(t, ctx, bob, in, fastpay.StageFinalized)
 	})
@@ -269,7 +238,7 @@ func TestPaymentsSpareTheFeeOfSelfSettlement(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		s := startShops(t, ctx, inAccounts, map[string]uint64{"carol": 0})
 		defer s.close(t)
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		bob, carol := s.Peer("bob"), s.Peer("carol")
 		waitStage(t, ctx, bob, pay(t, ctx, s.Peer("alice"), bob, 10), fastpay.StageIncluded)
 
@@ -281,7 +250,7 @@ func TestPaymentsSpareTheFeeOfSelfSettlement(t *testing.T) {
 		order.Amount = *uint256.MustFromBig(funds.Spendable)
 		id, err := bob.Client.Pay(ctx, order)
 		require.NoError(t, err)
-		s.muted.Store(false)
+		s.accepts.Store(true)
 		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 	})
 }
@@ -292,7 +261,7 @@ func TestPayeeWaitsForItsOwnPaymentInAClosure(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		s := startShops(t, ctx, inAccounts, nil)
 		defer s.close(t)
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		alice, bob := s.Peer("alice"), s.Peer("bob")
 		own := pay(t, ctx, bob, alice, 4)
 		waitStage(t, ctx, alice, own, fastpay.StageCertified)
@@ -309,18 +278,7 @@ func TestPayeeWaitsForItsOwnPaymentInAClosure(t *testing.T) {
 // certifyByHand signs the validators' votes for a payment, and gives the QC to a peer.
 func (v *virtual) certifyByHand(t *testing.T, ctx context.Context, tx *fastpay.Tx, to *testnet.Peer, signers ...string) {
 	t.Helper()
-	c := v.Committee()
-	certificates := make([]*fastpay.Certificate, len(signers))
-	for _, name := range signers {
-		root, err := c.BatchRoot([]fastpay.ID{tx.ID()})
-		require.NoError(t, err)
-		signature, err := v.signers[name].(validator.VaultSigner).SignVaultVotes(ctx, c, 1, root) // signs for both kinds of committee
-		require.NoError(t, err)
-		votes, err := fastpay.NewBatch(c, v.signer(name), []fastpay.ID{tx.ID()}, signature)
-		require.NoError(t, err)
-		certificates[v.signer(name)] = votes.Certificate(0)
-	}
-	require.NoError(t, to.Replica.AddPayment(fastpay.Payment{Tx: tx, Parents: []*fastpay.QC{fastpay.NewQC(c, tx, certificates)}}))
+	require.NoError(t, to.Replica.AddPayment(fastpay.Payment{Tx: tx, Parents: []*fastpay.QC{v.forgeQC(t, ctx, v.Committee(), tx, signers...)}}))
 }
 
 // Every validator reports an empty sponsor but still certifies, as older versions do.
@@ -351,9 +309,6 @@ func TestAcceptanceWhileNoValidatorCanPay(t *testing.T) {
 				alice, bob := s.manualPayer(t, "alice"), s.Peer("bob")
 				waitBlocks(t, ctx, bob, 6)
 				env := alice.envelope(bob.Client.Address(), 1)
-				if s.File().Chain.Lane == netfile.VaultLane {
-					env.MaxFee.Clear()
-				}
 				paid := alice.sign(t, env)
 				s.certifyByHand(t, ctx, paid, bob, "dave", "edgar")
 				require.Equal(t, c.accepts, acceptsWithin(t, bob, paid.ID(), 8*time.Second))
@@ -381,7 +336,7 @@ func TestPayeeAcceptsNothingOfAReplacedCommittee(t *testing.T) {
 		alice, bob := v.manualPayer(t, "alice"), v.Peer("bob")
 		env := alice.envelope(bob.Client.Address(), 10)
 		env.ValidBefore = uint64(time.Now().Unix()) + 3600
-		paid := alice.signFree(t, env)
+		paid := alice.sign(t, env)
 		v.certifyByHand(t, ctx, paid, bob, "dave")
 		require.False(t, acceptsWithin(t, bob, paid.ID(), 20*time.Second))
 		require.Equal(t, fastpay.StageRejected, stage(bob, paid.ID()))

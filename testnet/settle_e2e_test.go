@@ -18,12 +18,11 @@ import (
 func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 31, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 31, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.Clients, cfg.Aggregators = testnet.SceneAccounts(6), 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		clients := v.Clients()
 		homes := make(map[string]bool)
 		var ids []fastpay.ID
@@ -55,9 +54,8 @@ func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
 func TestForeignTransactionInTheLane(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 34, attacked)
+		v := startReady(t, ctx, 34, attacked)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
 		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)
@@ -99,9 +97,8 @@ func TestForeignTransactionInTheLane(t *testing.T) {
 func TestForeignOutflowVoidsWhatItFunded(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 35, attacked)
+		v := startReady(t, ctx, 35, attacked)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		require.NoError(t, v.Peer("mallory").Stop())
 		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		hand := v.stranger(t, ctx, "stranger", nil)

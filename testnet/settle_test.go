@@ -39,12 +39,11 @@ func submissions(t *testing.T, p *testnet.Peer) float64 {
 func TestNextMemberTakesOverSettlement(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 30, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 30, func(cfg *testnet.Config) {
 			four(cfg)
 			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		payer := v.manualPayer(t, "alice")
 		v.crash(t, v.home(t, payer, 0).Name)
@@ -70,12 +69,11 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 32, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 32, func(cfg *testnet.Config) {
 			cfg.Clients, cfg.Aggregators = testnet.SceneAccounts(3), 0
 			cfg.EditFile = func(f *netfile.File) { f.Chain.FIFO = false }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		clients := v.Clients()
 		waitBlocks(t, ctx, clients[0], 1)
 		var ids []fastpay.ID
@@ -98,12 +96,11 @@ func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 34, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 34, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.EditFile = func(f *netfile.File) { f.Chain.FIFO = false }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		waitBlocks(t, ctx, alice, 1)
 		var ids []fastpay.ID
@@ -130,13 +127,12 @@ func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {
 func TestSponsoringIsLimitedPerPayer(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 33, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 33, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.EditFile = shortLives
 			cfg.EditValidator = func(_ string, c *validator.Config) { c.Settlement.PerPayer = 2 }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		ids := []fastpay.ID{payCents(t, ctx, alice, bob, 100), payCents(t, ctx, alice, bob, 100)}
 		excess := payNow(t, ctx, alice, bob, 100)
@@ -166,13 +162,12 @@ func TestDeadParentHoldsNothingBack(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var open atomic.Bool
-		v := startVirtual(t, 36, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 36, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.EditFile = shortLives
 			closeNodes(cfg, &open)
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		dead := payCents(t, ctx, alice, bob, 100)
 		require.NoError(t, bob.Stop()) // or his wallet would settle it

@@ -4,45 +4,20 @@ package testnet_test
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/holiman/uint256"
-	"github.com/stretchr/testify/require"
-
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/allegro-p2p/allegro/validator"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
 )
 
-// readOnlyNode serves reads, and refuses transactions unless accepts is set.
-type readOnlyNode struct {
-	*tempo.Chain
-	accepts *atomic.Bool
-}
-
-func (n readOnlyNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
-	if !n.accepts.Load() {
-		return common.Hash{}, errors.New("this method is not served here")
-	}
-	return n.Chain.Send(ctx, raw)
-}
-
-func (n readOnlyNode) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error) {
-	hashes, errs := make([]common.Hash, len(raws)), make([]error, len(raws))
-	for i, raw := range raws {
-		hashes[i], errs[i] = n.Send(ctx, raw)
-	}
-	return hashes, errs
-}
-
-// stalled is a network whose only validator has a readOnlyNode.
+// stalled is a network whose only validator has a closedNode.
 type stalled struct {
 	*virtual
 	accepts  atomic.Bool
@@ -56,7 +31,7 @@ func startStalled(t *testing.T, ctx context.Context, change func(*testnet.Config
 		cfg.Validators, cfg.BlockTime = 1, time.Second
 		cfg.EditFile = func(f *netfile.File) { f.Limits.DefaultLifeSeconds = 100 }
 		change(cfg)
-		editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = readOnlyNode{c.Chain.(*tempo.Chain), &v.accepts} })
+		closeNodes(cfg, &v.accepts)
 	})
 	require.NoError(t, v.WaitReady(ctx))
 	v.watching = []*testnet.Peer{v.Peer("dave"), v.Peer("alice"), v.Peer("olivia")}
@@ -90,7 +65,7 @@ func (w *recorder) selfSettling(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		s := startShops(t, ctx, func(*testnet.Config) {}, nil)
 		defer s.close(t)
-		s.muted.Store(true)
+		s.accepts.Store(false)
 		k := w.begin(t, settlingAlone, s.Peer("bob"))
 		pay(t, ctx, s.Peer("alice"), s.Peer("bob"), 1)
 		k.await(t)

@@ -16,13 +16,12 @@ import (
 func TestParentsAtOtherHomes(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 60, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 60, func(cfg *testnet.Config) {
 			four(cfg)
 			inSubBlocks(cfg)
 			cfg.Clients, cfg.Aggregators = testnet.SceneAccounts(8), 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		clients := v.Clients()
 		waitBlocks(t, ctx, clients[0], 1)
 		var ids []fastpay.ID
@@ -59,13 +58,12 @@ func TestParentsAtOtherHomes(t *testing.T) {
 func TestHomeIsDown(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 61, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 61, func(cfg *testnet.Config) {
 			four(cfg)
 			inSubBlocks(cfg)
 			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		home := v.home(t, v.manualPayer(t, "alice"), 0).Name
 		disk := v.crash(t, home)

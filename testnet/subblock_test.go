@@ -28,9 +28,8 @@ func atOneHome(cfg *testnet.Config) { cfg.Lane, cfg.OneHome = netfile.SubBlockLa
 func TestSceneInSubBlocks(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
-		v := startVirtual(t, seed, atOneHome)
+		v := startReady(t, ctx, seed, atOneHome)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		res, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Empty(t, res.Reason)
@@ -85,12 +84,11 @@ func TestSubBlockLanesEndWithT4(t *testing.T) {
 func TestThrownAwayAndSubmittedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 63, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 63, func(cfg *testnet.Config) {
 			atOneHome(cfg)
 			cfg.Aggregators = 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		waitBlocks(t, ctx, carol, 1)
 		edge := v.Chain.Height()
@@ -148,12 +146,11 @@ func (v *virtual) taken(t *testing.T, payer string) float64 {
 func TestHomeFillsItsSubBlockSlowly(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 64, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 64, func(cfg *testnet.Config) {
 			inSubBlocks(cfg)
 			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		waitBlocks(t, ctx, bob, 1)
 		var ids []fastpay.ID

@@ -12,26 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// propose makes a validator propose the next committee with changed members. proofs covers the new vote keys.
-func (v *virtual) propose(t *testing.T, by string, start uint64, change func([]netfile.Member) []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Proposal {
-	t.Helper()
-	member := v.Peer(by).Validator
-	all := member.Successions().Network().AllCommittees()
-	next := all[len(all)-1]
-	next.Epoch, next.Start, next.End, next.Members = next.Epoch+1, start, start+1<<30, change(next.Members)
-	p, err := member.Propose(t.Context(), next, proofs)
-	require.NoError(t, err)
-	return p
-}
-
 // A validator leaves the committee. Nothing is restarted, no payment fails, and none waits longer than the handover
 // between the epochs.
 func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 70, quickEpochs)
+		v := startReady(t, ctx, 70, quickEpochs)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		start := uint64(time.Now().Unix()) + 45
 		p := v.propose(t, "dave", start, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)

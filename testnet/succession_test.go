@@ -31,3 +31,15 @@ func (*virtual) approve(t *testing.T, ctx context.Context, p *fastpay.Proposal, 
 		require.NoError(t, err)
 	}
 }
+
+// propose makes a validator propose the next committee with changed members. proofs covers the new vote keys.
+func (v *virtual) propose(t *testing.T, by string, start uint64, change func([]netfile.Member) []netfile.Member, proofs map[netfile.Key][]byte) *fastpay.Proposal {
+	t.Helper()
+	member := v.Peer(by).Validator
+	all := member.Successions().Network().AllCommittees()
+	next := all[len(all)-1]
+	next.Epoch, next.Start, next.End, next.Members = next.Epoch+1, start, start+1<<30, change(next.Members)
+	p, err := member.Propose(t.Context(), next, proofs)
+	require.NoError(t, err)
+	return p
+}

@@ -18,9 +18,8 @@ import (
 func TestTakeBackCanBePlayedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, takingBack)
+		v := startReady(t, ctx, 1, takingBack)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		short, breakOff := context.WithCancel(ctx)
 		defer breakOff()
 		res, err := v.Replay(short, func(e testnet.Event) {
@@ -63,9 +62,8 @@ func TestListsWaitForTheTakeBack(t *testing.T) {
 	t.Parallel()
 	for delay, ahead := range map[time.Duration]bool{2 * time.Second: true, 12 * time.Second: true, 30 * time.Second: false} {
 		inBubble(t, func(t *testing.T, ctx context.Context) {
-			v := startVirtual(t, 1, func(cfg *testnet.Config) { takingBack(cfg); cfg.BlockTime = time.Second })
+			v := startReady(t, ctx, 1, func(cfg *testnet.Config) { takingBack(cfg); cfg.BlockTime = time.Second })
 			defer v.close(t)
-			require.NoError(t, v.WaitReady(ctx))
 			res, err := v.Play(ctx, func(e testnet.Event) {
 				if e.Kind == testnet.EventVerified {
 					time.Sleep(delay)

@@ -21,12 +21,11 @@ func takingBack(cfg *testnet.Config) {
 func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
 			takingBack(cfg)
 			cfg.Clients[0].Balance, cfg.Clients[1].Balance = testnet.HopAmount, testnet.HopAmount
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		res, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
@@ -40,9 +39,8 @@ func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
 func TestTakeBackIsNoRival(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 1, takingBack)
+		v := startReady(t, ctx, 1, takingBack)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		res, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Equal(t, testnet.Pass, res.Verdict, res.Reason)
@@ -54,7 +52,7 @@ func TestTakeBackIsNoRival(t *testing.T) {
 		thief := v.manualPayer(t, "alice")
 		first, err := wallet.QC(res.Hops[0].ID)
 		require.NoError(t, err)
-		other := thief.signFree(t, thief.after(first.Tx(), common.Address{1}, 1))
+		other := thief.sign(t, thief.after(first.Tx(), common.Address{1}, 1))
 		require.NoError(t, wallet.Replica().GossipPayment(v.Peer("dave").Node.ID(), fastpay.Payment{Tx: other}))
 		id, _ := wallet.Rival(wallet.Address())
 		require.Equal(t, other.ID(), id)

@@ -54,9 +54,8 @@ func TestOneTraceFollowsAPaymentThroughAllPeers(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		spans := &traces{peers: make(map[string]*tracetest.InMemoryExporter)}
-		v := startVirtual(t, 1, func(cfg *testnet.Config) { cfg.Tracer = spans.tracer })
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) { cfg.Tracer = spans.tracer })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		result, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Equal(t, testnet.Pass, result.Verdict, result.Reason)

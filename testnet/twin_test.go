@@ -17,7 +17,7 @@ func TestSecondSignerOfAKeyRefuses(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var dave validator.Config
-		v := startVirtual(t, 3, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 3, func(cfg *testnet.Config) {
 			cfg.EditValidator = func(name string, c *validator.Config) {
 				switch name {
 				case "dave":
@@ -28,7 +28,6 @@ func TestSecondSignerOfAKeyRefuses(t *testing.T) {
 			}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 
 		v.wantErr = validator.ErrTwin
 		require.NoError(t, v.Add(ctx, "twin", p2p.RoleValidator))

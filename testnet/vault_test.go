@@ -18,12 +18,11 @@ func inVault(cfg *testnet.Config) { cfg.Lane = netfile.VaultLane }
 func TestSceneInAVault(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
-		v := startVirtual(t, seed, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, seed, func(cfg *testnet.Config) {
 			inVault(cfg)
 			cfg.TakeBack = seed%2 == 0
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		res, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Empty(t, res.Reason)

@@ -16,9 +16,8 @@ import (
 func TestVaultExitBesideAPayment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 62, inVault)
+		v := startReady(t, ctx, 62, inVault)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		findStage(t, ctx, bob, payCents(t, ctx, alice, bob, 100), fastpay.StageFinalized)
 

@@ -8,15 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/stretchr/testify/require"
-
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/allegro-p2p/allegro/validator"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
 )
 
 // Bob cites Alice's payment in a small one, pays Carol with Alice's money without citing it, and gets only the small
@@ -28,7 +25,7 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				v := startVirtual(t, 63, func(cfg *testnet.Config) {
 					inVault(cfg)
-					editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = refusingNode{c.Chain.(*tempo.Chain), new(atomic.Bool)} })
+					closeNodes(cfg, new(atomic.Bool))
 					cfg.EditClient = func(_ string, c *client.Config) { c.Policy = policy }
 				})
 				defer v.close(t)
@@ -42,10 +39,10 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 
 				env := bob.envelope(common.Address{1}, 1)
 				env.Parents, env.ValidBefore = []fastpay.ID{credit}, parent.Tx().Envelope().ValidBefore
-				small := bob.signFree(t, env)
+				small := bob.sign(t, env)
 				above := bob.after(small, v.manualPayer(t, "carol").address, 12)
 				above.ValidBefore = env.ValidBefore
-				large := bob.signFree(t, above)
+				large := bob.sign(t, above)
 				for _, p := range v.validators() {
 					s.vote(t, ctx, p.Name, small, parent)
 					s.vote(t, ctx, p.Name, large)
@@ -69,9 +66,8 @@ func TestVaultPayeeFindsAnUncitedCredit(t *testing.T) {
 func TestVaultPayeeAcceptsAtOnceRoundAfterRound(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 64, inVault)
+		v := startReady(t, ctx, 64, inVault)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		for round := range uint64(6) {
 			waitBlocks(t, ctx, carol, 1+round%3) // the previous round is either final or only included

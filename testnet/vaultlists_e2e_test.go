@@ -7,15 +7,14 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/stretchr/testify/require"
-
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
 )
 
 // forger votes correctly, but signs a different batch than the requested one.
@@ -55,8 +54,8 @@ func TestVaultListsAreCosigned(t *testing.T) {
 				for _, hop := range res.Hops {
 					require.Equal(t, res.Edge+1, hop.Included, hop.Name)
 				}
-				require.NotZero(t, v.lists(t, c.want))
-				require.Zero(t, v.lists(t, c.never))
+				require.NotZero(t, v.total(t, "allegro_settle_lists_total", prometheus.Labels{"votes": c.want}))
+				require.Zero(t, v.total(t, "allegro_settle_lists_total", prometheus.Labels{"votes": c.never}))
 				v.requireSound(t)
 			})
 		})
@@ -68,17 +67,16 @@ func TestVaultListsAreCosigned(t *testing.T) {
 func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 73, func(cfg *testnet.Config) { inVault(cfg); four(cfg) })
+		v := startReady(t, ctx, 73, func(cfg *testnet.Config) { inVault(cfg); four(cfg) })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		grace := v.impostor(t, ctx, "grace", func(*p2ptest.Recorder) {})
 		alice, bob := v.manualPayer(t, "alice"), v.manualPayer(t, "bob")
-		below := alice.signFree(t, alice.envelope(common.Address{1}, 1))
-		rival := alice.signFree(t, alice.envelope(common.Address{2}, 15))
-		above := alice.signFree(t, alice.after(below, bob.address, 10))
+		below := alice.sign(t, alice.envelope(common.Address{1}, 1))
+		conflicting := alice.sign(t, alice.envelope(common.Address{2}, 15))
+		above := alice.sign(t, alice.after(below, bob.address, 10))
 		v.net.Partition([]string{"frank"}, []string{"dave", "edgar"})
 		grace.vote(t, ctx, "dave", below)
-		grace.vote(t, ctx, "frank", rival)
+		grace.vote(t, ctx, "frank", conflicting)
 		grace.vote(t, ctx, "edgar", below)
 		v.net.Heal()
 		grace.vote(t, ctx, "dave", above)
@@ -103,12 +101,11 @@ func TestVaultBacklogSettlesAtOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var accepts atomic.Bool
-		v := startVirtual(t, 75, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 75, func(cfg *testnet.Config) {
 			inVault(cfg)
-			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = refusingNode{c.Chain.(*tempo.Chain), &accepts} })
+			closeNodes(cfg, &accepts)
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		var ids []fastpay.ID
 		for range fastpay.MaxList + 44 {
@@ -126,12 +123,11 @@ func TestVaultBacklogSettlesAtOnce(t *testing.T) {
 // listed plays the scene that changes the metrics of vaults.
 func (w *recorder) listed(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 76, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 76, func(cfg *testnet.Config) {
 			inVault(cfg)
 			cfg.Validators, cfg.Fees = 1, netfile.DefaultFees(cfg.Lane)
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		k := w.begin(t, listing, v.Peer("dave"))
 		payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
 		k.await(t)

@@ -3,37 +3,19 @@ package testnet_test
 import (
 	"bytes"
 	"context"
-	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
 )
-
-// lists returns the number of batches with a kind of proof that all validators have sent.
-func (v *virtual) lists(t *testing.T, votes string) (sum float64) {
-	t.Helper()
-	for _, p := range v.validators() {
-		sum += metric(t, p, "allegro_settle_lists_total", prometheus.Labels{"votes": votes})
-	}
-	return sum
-}
-
-// signFree signs a payment for a vault, which has no gas price.
-func (h *manualPayer) signFree(t *testing.T, env fastpay.Envelope) *fastpay.Tx {
-	t.Helper()
-	env.MaxFee.Clear()
-	return h.sign(t, env)
-}
 
 // editValidators adds an edit of the validators' configurations.
 func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Config)) {
@@ -51,12 +33,11 @@ func editValidators(cfg *testnet.Config, edit func(name string, c *validator.Con
 func TestVaultMemberSignsNoOtherList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 72, inVault)
+		v := startReady(t, ctx, 72, inVault)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, s := v.manualPayer(t, "alice"), v.stranger(t, ctx, "mallory", nil)
-		good := alice.signFree(t, alice.envelope(common.Address{1}, 10))
-		uncovered := alice.signFree(t, alice.after(good, common.Address{1}, 10))
+		good := alice.sign(t, alice.envelope(common.Address{1}, 10))
+		uncovered := alice.sign(t, alice.after(good, common.Address{1}, 10))
 		s.vote(t, ctx, "dave", good)
 		s.refused(t, ctx, "dave", fastpay.InsufficientFunds, uncovered)
 		ask := func(from *p2p.Node, list ...fastpay.ID) error {
@@ -76,15 +57,14 @@ func TestVaultMemberSignsNoOtherList(t *testing.T) {
 func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 74, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 74, func(cfg *testnet.Config) {
 			inVault(cfg)
 			editValidators(cfg, func(_ string, c *validator.Config) { c.Settlement.PerPayer = 1 })
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, s := v.manualPayer(t, "alice"), v.stranger(t, ctx, "mallory", nil)
-		first := alice.signFree(t, alice.envelope(common.Address{1}, 1))
-		second := alice.signFree(t, alice.after(first, common.Address{1}, 1))
+		first := alice.sign(t, alice.envelope(common.Address{1}, 1))
+		second := alice.sign(t, alice.after(first, common.Address{1}, 1))
 		for _, p := range v.validators() {
 			s.vote(t, ctx, p.Name, first)
 			require.Contains(t, s.refused(t, ctx, p.Name, fastpay.PayerLimit, second).Text, "within an hour")
@@ -93,22 +73,9 @@ func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
 	})
 }
 
-// refusingNode refuses transactions until accepts is set.
-type refusingNode struct {
-	*tempo.Chain
-	accepts *atomic.Bool
-}
-
-func (n refusingNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
-	if !n.accepts.Load() {
-		return common.Hash{}, errors.New("the node is busy")
-	}
-	return n.Chain.Send(ctx, raw)
-}
-
 // revertingNode simulates a vault that reverts on any batch with a payment to one payee.
 type revertingNode struct {
-	refusingNode
+	closedNode
 	payee common.Address
 }
 
@@ -126,18 +93,17 @@ func TestVaultListsLeaveOutWhatFails(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var accepts atomic.Bool
 		poison := common.HexToAddress("0xbadbadbadbadbadbadbadbadbadbadbadbadbad0")
-		v := startVirtual(t, 77, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 77, func(cfg *testnet.Config) {
 			inVault(cfg)
 			cfg.Validators = 1
 			editValidators(cfg, func(_ string, c *validator.Config) {
-				c.Chain = revertingNode{refusingNode{c.Chain.(*tempo.Chain), &accepts}, poison}
+				c.Chain = revertingNode{closedNode{c.Chain.(*tempo.Chain), &accepts}, poison}
 			})
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, dave, s := v.manualPayer(t, "alice"), v.Peer("dave"), v.stranger(t, ctx, "mallory", nil)
-		fails := alice.signFree(t, alice.envelope(poison, 1))
-		above := alice.signFree(t, alice.after(fails, common.Address{1}, 1))
+		fails := alice.sign(t, alice.envelope(poison, 1))
+		above := alice.sign(t, alice.after(fails, common.Address{1}, 1))
 		s.vote(t, ctx, "dave", fails)
 		s.vote(t, ctx, "dave", above)
 		bystander := payCents(t, ctx, v.Peer("bob"), v.Peer("carol"), 100)
@@ -149,7 +115,7 @@ func TestVaultListsLeaveOutWhatFails(t *testing.T) {
 			done, _ := dave.Validator.Submission(tx.ID())
 			require.Equal(t, "skipped", done.Result)
 		}
-		require.Equal(t, 1.0, v.lists(t, "cosigned"))
+		require.Equal(t, 1.0, v.total(t, "allegro_settle_lists_total", prometheus.Labels{"votes": "cosigned"}))
 	})
 }
 
@@ -172,12 +138,11 @@ func TestVaultLaneCatchesUpAfterALostList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var lost atomic.Bool
-		v := startVirtual(t, 78, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 78, func(cfg *testnet.Config) {
 			inVault(cfg)
 			editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = lossyNode{c.Chain.(*tempo.Chain), &lost} })
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		var last fastpay.ID
 		var height uint64
@@ -195,11 +160,10 @@ func TestVaultLaneCatchesUpAfterALostList(t *testing.T) {
 func TestVaultLateChainGetsOneList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 79, func(cfg *testnet.Config) { inVault(cfg); cfg.Manual = true })
+		v := startReady(t, ctx, 79, func(cfg *testnet.Config) { inVault(cfg); cfg.Manual = true })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
 		time.Sleep(time.Minute) // of virtual time: six turns, if blocks came
-		require.Equal(t, 1.0, v.lists(t, "cosigned"))
+		require.Equal(t, 1.0, v.total(t, "allegro_settle_lists_total", prometheus.Labels{"votes": "cosigned"}))
 	})
 }

@@ -19,13 +19,12 @@ import (
 func TestVaultManyPayouts(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 63, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 63, func(cfg *testnet.Config) {
 			inVault(cfg)
 			cfg.Clients = testnet.SceneAccounts(12)
 			cfg.EditFile = func(f *netfile.File) { testnet.SetMaxLife(f, 5*time.Minute) }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		all := v.Clients()
 		waitBlocks(t, ctx, all[0], 1)
 		for _, payee := range all[1:] {

@@ -16,9 +16,8 @@ import (
 func TestVaultPayeeWhoRefuses(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 61, inVault)
+		v := startReady(t, ctx, 61, inVault)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		v.refuses(t, ctx, v.manualPayer(t, "bob"), 0, common.Address{})
 		waitBlocks(t, ctx, bob, 4)

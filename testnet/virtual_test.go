@@ -19,7 +19,6 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/holiman/uint256"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -93,6 +92,17 @@ func startVirtual(t *testing.T, seed uint64, change func(*testnet.Config)) *virt
 	return v
 }
 
+// startReady is like startVirtual, and also waits until the network is ready.
+func startReady(t *testing.T, ctx context.Context, seed uint64, change func(*testnet.Config)) *virtual {
+	t.Helper()
+	v := startVirtual(t, seed, change)
+	if err := v.WaitReady(ctx); err != nil {
+		v.close(t)
+		t.Fatal(err)
+	}
+	return v
+}
+
 // close stops the network and waits for its goroutines, as virtual time requires.
 func (v *virtual) close(t *testing.T) {
 	t.Helper()
@@ -130,9 +140,8 @@ func (v *virtual) restart(t *testing.T, name string, disk *vfs.MemFS) {
 func TestSceneInVirtualTime(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
-		v := startVirtual(t, seed, nil)
+		v := startReady(t, ctx, seed, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		res, err := v.Play(ctx, func(testnet.Event) {})
 		require.NoError(t, err)
 		require.Empty(t, res.Reason)
@@ -183,9 +192,8 @@ func TestSceneOnAFastChain(t *testing.T) {
 func TestSceneWithCrash(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
-		v := startVirtual(t, seed, nil)
+		v := startReady(t, ctx, seed, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		random := rand.New(rand.NewPCG(seed, 2))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 
@@ -249,12 +257,7 @@ func (v *virtual) signer(name string) int {
 // pay makes a payment of whole dollars.
 func pay(t *testing.T, ctx context.Context, from, to *testnet.Peer, dollars uint64) fastpay.ID {
 	t.Helper()
-	id, err := from.Client.Pay(ctx, client.Order{
-		To: to.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(dollars * testnet.Dollar),
-		Parents: client.Parents{Auto: true},
-	})
-	require.NoError(t, err)
-	return id
+	return payNow(t, ctx, from, to, 100*dollars)
 }
 
 // requireStage waits until a client sees a payment reach a stage.

@@ -30,12 +30,11 @@ func TestThreeHundredPayments(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		const perClient = 100
-		v := startVirtual(t, 53, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 53, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.EditValidator = func(_ string, c *validator.Config) { c.Signer = slowSigner{c.Signer} }
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		clients := v.Clients()
 		paid := make([][]fastpay.ID, len(clients))
 		var g errgroup.Group

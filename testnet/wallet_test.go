@@ -31,9 +31,8 @@ func envelopeOf(t *testing.T, p *testnet.Peer, id fastpay.ID) (env fastpay.Envel
 func TestWalletCitesTheFewestParents(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 50, nil)
+		v := startReady(t, ctx, 50, nil)
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
 		waitBlocks(t, ctx, bob, 1)
 		small, large, medium := payCents(t, ctx, alice, bob, 100), payCents(t, ctx, alice, bob, 700), payCents(t, ctx, carol, bob, 300)
@@ -72,9 +71,8 @@ func TestWalletCitesTheFewestParents(t *testing.T) {
 func TestConcurrentPaymentsOfOneWallet(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 51, func(cfg *testnet.Config) { cfg.Aggregators = 0 })
+		v := startReady(t, ctx, 51, func(cfg *testnet.Config) { cfg.Aggregators = 0 })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		ids := make([]fastpay.ID, fastpay.MaxDepth)
 		var g errgroup.Group
@@ -117,12 +115,11 @@ func TestConcurrentPaymentsOfOneWallet(t *testing.T) {
 func TestFortyHopsOfOneCoin(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 52, func(cfg *testnet.Config) {
+		v := startReady(t, ctx, 52, func(cfg *testnet.Config) {
 			cfg.Aggregators = 0
 			cfg.Clients = []testnet.Account{{Name: "alice", Balance: testnet.Dollar}, {Name: "bob"}, {Name: "carol"}}
 		})
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		clients := v.Clients()
 		waited := false
 		var last fastpay.ID

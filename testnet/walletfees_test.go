@@ -94,9 +94,8 @@ func walletsPayFees(t *testing.T, ctx context.Context, lane netfile.Lane) {
 func TestNetworkAdoptsFeesWithACommitteeChange(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startVirtual(t, 92, func(cfg *testnet.Config) { quickEpochs(cfg); cfg.Validators, cfg.Aggregators = 2, 0 })
+		v := startReady(t, ctx, 92, func(cfg *testnet.Config) { quickEpochs(cfg); cfg.Validators, cfg.Aggregators = 2, 0 })
 		defer v.close(t)
-		require.NoError(t, v.WaitReady(ctx))
 		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
 		require.Zero(t, feeOf(t, alice, payCents(t, ctx, alice, bob, 100)))
 

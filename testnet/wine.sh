@@ -86,7 +86,7 @@ chmod o-r "$home/keys/p2p.key"
 
 step "run"
 start
-refused 9 "is in use by pid" client run
+refused 9 "is in use" client run
 
 step "be paid"
 uri=$(allegro request --amount 3 --note INV-1 -o json | jq -er .uri)
@@ -106,7 +106,7 @@ allegro orders export | grep "$received"
 allegro qc get "$paid" --out qc.json
 allegro qc verify --network net/network.toml qc.json
 { allegro doctor || true; } | tee doctor.log # its verdict depends on this machine
-grep -q "closed to others" doctor.log
+grep -q "accessible only to their owner" doctor.log
 
 step "Ctrl-C"
 kill -INT $peer

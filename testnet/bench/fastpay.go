@@ -97,14 +97,14 @@ func (f *fastPay) run(ctx context.Context, dir string, payments int) (perSecond 
 		}
 	}
 	benchmark := command(f.client, append(client, "benchmark")...)
-	said, err := benchmark.StderrPipe()
+	stderr, err := benchmark.StderrPipe()
 	if err == nil {
 		err = benchmark.Start()
 	}
 	if err != nil {
 		return 0, fmt.Errorf("FastPay: %w", err)
 	}
-	perSecond, rerr := certifiedByFastPay(said, time.Now)
+	perSecond, rerr := certifiedByFastPay(stderr, time.Now)
 	if err := errors.Join(benchmark.Wait(), rerr); err != nil {
 		return 0, fmt.Errorf("FastPay's benchmark: %w", err)
 	}

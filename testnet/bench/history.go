@@ -43,7 +43,7 @@ func (t *table) history(ctx context.Context) error {
 			return err
 		}
 		t.noteLost(filled)
-		if err := n.final(ctx); err != nil {
+		if err := n.awaitHeight(ctx, (*fastpay.Board).Finalized); err != nil {
 			return err
 		}
 		full, err := n.state(ctx)
@@ -104,17 +104,6 @@ func diskOf(dir string) (bytes int64, err error) {
 		return err
 	})
 	return bytes, err
-}
-
-// final waits until the chain's current height is final at every peer.
-func (n *Network) final(ctx context.Context) error {
-	last := n.net.Chain.Height()
-	for _, p := range n.net.Peers {
-		if err := p.Replica.Wait(ctx, func(b *fastpay.Board) bool { return b.Finalized().Number >= last }); err != nil {
-			return fmt.Errorf("%s: waiting for block %d to be final: %w", p.Name, last, err)
-		}
-	}
-	return nil
 }
 
 // restart restarts peers, and points the payers to the new instances.

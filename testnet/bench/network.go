@@ -197,9 +197,15 @@ func (n *Network) quiet(ctx context.Context) error {
 	if err := n.endBlocks(); err != nil {
 		return err
 	}
+	return n.awaitHeight(ctx, (*fastpay.Board).Latest)
+}
+
+// awaitHeight waits until the block that of selects, the latest or the finalized one, has reached the chain's current
+// height at every peer.
+func (n *Network) awaitHeight(ctx context.Context, of func(*fastpay.Board) fastpay.Block) error {
 	last := n.net.Chain.Height()
 	for _, p := range n.net.Peers {
-		if err := p.Replica.Wait(ctx, func(b *fastpay.Board) bool { return b.Latest().Number == last }); err != nil {
+		if err := p.Replica.Wait(ctx, func(b *fastpay.Board) bool { return of(b).Number >= last }); err != nil {
 			return fmt.Errorf("%s: waiting for block %d: %w", p.Name, last, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
 // Result holds the measurements of a run.
@@ -105,8 +106,6 @@ func (n *Network) awaitNotifications(ctx context.Context, r *run) map[fastpay.ID
 		}
 	}
 	notifiedAt := make(map[fastpay.ID]time.Duration, len(missing))
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
 	for begin := time.Now(); ; {
 		for _, e := range n.listeners {
 			for _, h := range e.take() {
@@ -116,12 +115,7 @@ func (n *Network) awaitNotifications(ctx context.Context, r *run) map[fastpay.ID
 				}
 			}
 		}
-		if len(missing) == 0 || time.Since(begin) > drainTime {
-			return notifiedAt
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if len(missing) == 0 || time.Since(begin) > drainTime || wake.Sleep(ctx, 100*time.Millisecond) != nil {
 			return notifiedAt
 		}
 	}

@@ -14,8 +14,8 @@ import (
 func TestATestnetIsDescribedAsItsErrorsSay(t *testing.T) {
 	spec := Spec{Validators: 1, Clients: []testnet.Account{{Name: "alice"}, {Name: "Alice"}}, BlockTime: 1500 * time.Millisecond, Lane: "fast", Finality: "safe", EpochLength: time.Second}
 	for _, tt := range []struct {
-		says string
-		mend func()
+		advice string
+		fix    func()
 	}{
 		{"use whole seconds, or a fraction of a second", func() { spec.BlockTime = time.Second }},
 		{`use "payment", "vault" or "subblock"`, func() { spec.Lane = "subblock" }},
@@ -23,8 +23,8 @@ func TestATestnetIsDescribedAsItsErrorsSay(t *testing.T) {
 		{"use at least a minute", func() { spec.EpochLength = time.Minute }},
 		{"rename one of them", func() { spec.Clients[1].Name = "bob" }},
 	} {
-		require.ErrorContains(t, spec.Validate(), tt.says)
-		tt.mend()
+		require.ErrorContains(t, spec.Validate(), tt.advice)
+		tt.fix()
 	}
 	require.NoError(t, spec.Validate())
 }

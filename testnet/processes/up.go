@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -74,10 +75,7 @@ func watch(ctx context.Context, processes []*process) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done(): // check once more
-		}
+		_ = wake.Sleep(ctx, pollInterval) // after the end of ctx, check once more
 	}
 }
 

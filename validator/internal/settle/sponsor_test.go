@@ -173,7 +173,7 @@ func TestAMissingFeeTokenIsNamed(t *testing.T) {
 	s := newSettling(t)
 	s.node.err = tempo.ErrUnreachable
 	require.Error(t, s.sponsor.refresh(t.Context(), at(1)))
-	require.Equal(t, health.OK, s.judgeSponsor(health.OK).Severity, "nobody knows")
+	require.Equal(t, health.OK, s.judgeSponsor(health.OK).Severity, "the cause is unknown")
 	s.node.err = tempo.ErrBadAnswer
 	require.Error(t, s.sponsor.refresh(t.Context(), at(1)))
 	finding := s.judgeSponsor(health.OK)
