@@ -55,7 +55,7 @@ func TestInterruptedPaymentMayBeSigned(t *testing.T) {
 }
 
 func TestDemoRefusesTooManyProcesses(t *testing.T) {
-	command(t, nil, "demo", "--processes", "--validators", "50").expect(t, cli.ExitUsage, "50 validators: between 1 and 20 processes")
+	command(t, nil, "demo", "--processes", "--validators", "50").expect(t, cli.ExitUsage, "50 validators: must be between 1 and 20")
 }
 
 func TestErrorCodes(t *testing.T) {

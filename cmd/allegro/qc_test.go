@@ -132,10 +132,10 @@ func TestQCVerifyFailures(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{"no JSON", []byte("hello"), "QC file is not the JSON of schema allegro.qc/v1"},
-		{"empty", nil, "QC file is not the JSON"},
-		{"cut", valid[:len(valid)/2], "QC file is not the JSON"},
-		{"two documents", append(bytes.Clone(valid), valid...), "QC file is not the JSON"},
+		{"no JSON", []byte("hello"), "QC file is not valid JSON of schema allegro.qc/v1"},
+		{"empty", nil, "QC file is not valid JSON"},
+		{"cut", valid[:len(valid)/2], "QC file is not valid JSON"},
+		{"two documents", append(bytes.Clone(valid), valid...), "QC file is not valid JSON"},
 		{"too large", bytes.Repeat([]byte(" "), qcfile.MaxSize+1), "so it is not a QC file"},
 		{"schema", replace("allegro.qc/v1", "allegro.qc/v2"), `QC file has schema "allegro.qc/v2"`},
 		{"hex", replace(`"qc": "0x`, `"qc": "0xg`), "qc is not lower-case 0x-hex"},
@@ -144,8 +144,8 @@ func TestQCVerifyFailures(t *testing.T) {
 		{"amount in the view", replace(`"10500000"`, `"90500000"`), "QC file does not match its encoded QC: view.amount is 90500000, but the QC has 10500000"},
 		{"threshold in the view", replace(`"threshold": 3`, `"threshold": 2`), "QC file does not match its encoded QC"},
 		{"further key", replace(`"schema":`, `"paid": true, "schema":`), "paid is an unknown or duplicate key"},
-		{"no quorum", s.forge(t, func(b *qcBytes) { b.Certificates = b.Certificates[1:] }), "QC has weight 2 of 4, the quorum is 3"},
-		{"signer twice", s.forge(t, func(b *qcBytes) { b.Certificates[1] = b.Certificates[0] }), "certificates do not ascend strictly by signer"},
+		{"no quorum", s.forge(t, func(b *qcBytes) { b.Certificates = b.Certificates[1:] }), "QC has weight 2 of 4, but the quorum is 3"},
+		{"signer twice", s.forge(t, func(b *qcBytes) { b.Certificates[1] = b.Certificates[0] }), "certificates are not strictly ascending by signer"},
 		{"foreign signer", s.forge(t, func(b *qcBytes) { b.Certificates[2].Signer = 9 }), "signer 9 is not in committee"},
 		{"validator's signature", s.forge(t, func(b *qcBytes) { b.Certificates[1].Signature[5] ^= 1 }), "signature does not verify for payment"},
 		{"payer's signature", s.forge(t, func(b *qcBytes) { b.Payment.Signature[5] ^= 1 }), "signature"},

@@ -136,7 +136,7 @@ func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
 	startDevchain(t, io.Discard, kept...).end()
 	resumed := append([]string{"devchain", "--listen", "127.0.0.1:0"}, kept[:2]...)
 	refused(t, "runs with --chain-id 7, not 31337: use the same value", resumed...)
-	refused(t, "only apply to a new chain: leave them out", append(resumed, "--chain-id", "7", "--fund", aliceText+"=1")...)
+	refused(t, "only apply to a new chain: omit them", append(resumed, "--chain-id", "7", "--fund", aliceText+"=1")...)
 	startDevchain(t, io.Discard, kept...).end()
 }
 
