@@ -20,8 +20,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// startChain starts the embedded chain with funded accounts, or funds them on the configured chain. It also creates the
-// network file.
+// startChain starts the embedded chain or dials the configured one, creates the network file and funds accounts.
 func (n *Network) startChain(ctx context.Context) error {
 	if len(n.cfg.ChainURLs) == 0 {
 		if err := n.initRules(devchain.DefaultConfig().ChainID); err != nil {

@@ -29,8 +29,7 @@ import (
 type Config struct {
 	Validators int
 	Clients    []Account
-	// MoreAccounts is the number of additional accounts per client, each with the client's balance; see
-	// [Config.MoreKeys].
+	// MoreAccounts is the number of additional accounts per client, with equal balances; see [Config.MoreKeys].
 	MoreAccounts int
 	Aggregators  int
 	BlockTime    time.Duration
@@ -111,8 +110,7 @@ const Dollar = 1_000_000
 // Asset is the token that the network pays in.
 var Asset = tempo.PathUSD
 
-// FeeToken is the token in which sponsors pay for gas. It is the only one of Tempo's own tokens that exists on all of
-// Tempo's networks.
+// FeeToken pays for the sponsors' gas. It is the only one of Tempo's own tokens that exists on all its networks.
 var FeeToken = tempo.PathUSD
 
 const (
@@ -151,8 +149,7 @@ func SceneAccounts(hops int) []Account {
 	return accounts
 }
 
-// PlaceOnLoopback makes a peer listen on free loopback ports, TCP first. Validators and aggregators also listen for
-// browsers.
+// PlaceOnLoopback makes a peer listen on free loopback ports, TCP first. All but clients also listen for browsers.
 func PlaceOnLoopback(name string, cfg *p2p.Config) {
 	cfg.Identity = p2p.IdentityFromSeed("testnet/" + name)
 	cfg.Listen = []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}

@@ -25,8 +25,7 @@ type demo struct {
 
 var _ httpapi.VaultDemo = (*demo)(nil)
 
-// Accounts returns the clients' accounts if their keys are public. Salted keys, which are used on external chains, are
-// not.
+// Accounts returns the clients' accounts, unless their keys are salted and therefore private.
 func (d *demo) Accounts() []httpapi.DemoAccount {
 	cfg := &d.network.cfg
 	if cfg.Salt != "" {

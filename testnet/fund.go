@@ -114,8 +114,7 @@ func finalityHint(chainID uint64) string {
 // ErrBegunAnew means that the chain was reset after the accounts were funded.
 var ErrBegunAnew = errors.New("the chain was reset after the accounts were funded")
 
-// CheckFunded returns [ErrBegunAnew] if the first node has not executed the transactions that [Nodes.Fund] sends for
-// the grants.
+// CheckFunded returns [ErrBegunAnew] if the first node has not executed the transactions of [Nodes.Fund].
 func (n *Nodes) CheckFunded(ctx context.Context, f *netfile.File, grants []Grant) error {
 	fundings, err := newFundings(f, grants, "")
 	if err != nil {

@@ -54,8 +54,7 @@ func vaultMember(name string) netfile.Key {
 	return member
 }
 
-// nodeKey returns the Ed25519 public key of a validator's chain node. It signs nothing, because the embedded chain has
-// no consensus.
+// nodeKey returns the public key of a validator's chain node. The embedded chain has no consensus that would use it.
 func nodeKey(name string) (key netfile.Key) {
 	seed := keySeed("node", name)
 	copy(key[:], ed25519.NewKeyFromSeed(seed[:]).Public().(ed25519.PublicKey))

@@ -161,15 +161,13 @@ func (p *Peer) Health() []health.Condition { return p.peer.Health.Conditions() }
 // Done is closed when the peer has stopped, for any reason.
 func (p *Peer) Done() <-chan struct{} { return p.done }
 
-// Balance returns an account's balance of the asset, in token units, at the latest block of the peer's node, and that
-// block's height.
+// Balance returns an account's balance of the asset at the peer's latest block, and that block's height.
 func (p *Peer) Balance(ctx context.Context, owner common.Address) (uint256.Int, uint64, error) {
 	account, height, err := p.Account(ctx, owner)
 	return account.Balance, height, err
 }
 
-// Account returns an account's balance of the asset and its lane at the latest block of the peer's node, and that
-// block's height.
+// Account returns an account's balance and lane at the peer's latest block, and that block's height.
 func (p *Peer) Account(ctx context.Context, owner common.Address) (tempo.Account, uint64, error) {
 	head, err := p.peer.Chain.Header(ctx, tempo.Latest)
 	if err != nil {

@@ -19,8 +19,7 @@ var ErrPlaying = errors.New("the scene is already running: wait until it ends")
 // ErrMoneyShort means that the clients together no longer have enough money for the scene.
 var ErrMoneyShort = errors.New("not enough money for the scene")
 
-// refillBlocks is the number of block times, in addition to [inclusionGrace], within which repayments must be
-// certified.
+// refillBlocks is the number of block times, plus [inclusionGrace], within which repayments must certify.
 const refillBlocks = 8
 
 // rewindNote is the note of the repayments. The page recognizes them by it and omits them from its diagram.
@@ -64,8 +63,7 @@ func (n *Network) Rewind(ctx context.Context) error {
 	return n.refill(ctx)
 }
 
-// refill restores the first client's initial balance if it lacks the money for the scene. The richest client pays
-// first.
+// refill restores the first client's initial balance if it cannot afford the scene. The richest client pays first.
 func (n *Network) refill(ctx context.Context) error {
 	clients := n.Clients()
 	first, needs := clients[0], uint256.NewInt(HopAmount)

@@ -99,8 +99,7 @@ func (n *Nodes) execute(ctx context.Context, f *netfile.File, steps [][]funding)
 	return nil
 }
 
-// vaultSteps returns the transactions that open a network's vault, if it has one. Each step depends on the previous
-// one.
+// vaultSteps returns the transactions that open a network's vault, if any. Each step depends on the previous one.
 func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, creator *ecdsa.PrivateKey, holders []Holder) ([][]funding, error) {
 	if f.Chain.Lane != netfile.VaultLane {
 		return nil, nil

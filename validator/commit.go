@@ -107,8 +107,7 @@ func (v *Validator) sign(ctx context.Context, b ballot) error {
 	}
 }
 
-// signBatch signs votes whose root is on disk. It returns nil if the validator has stopped signing since it decided
-// them.
+// signBatch signs votes whose root is on disk. It returns nil if signing has stopped since they were decided.
 func (v *Validator) signBatch(ctx context.Context, committee common.Hash, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error) {
 	if !v.maySign(committee, len(ids)) {
 		return nil, nil

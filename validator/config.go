@@ -65,8 +65,7 @@ func ConfigOn(p *peer.Peer) Config {
 
 // Limits bound a validator's queues. Requests beyond a limit are counted and refused with TEMPORARY_UNAVAILABLE.
 type Limits struct {
-	// Intake is the number of payments that may wait for the engine. The default holds 0.1 s of 10,000 payments a
-	// second.
+	// Intake is the number of payments that may wait for the engine: by default 0.1 s of 10,000 a second.
 	Intake int
 	// Pool is the number of refused payments that are kept because they may become valid. Each takes about 1 KB.
 	Pool int

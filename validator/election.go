@@ -40,8 +40,7 @@ type electionRecord struct {
 	State     fastpay.ElectionState
 }
 
-// newElection restores the election from the store. It returns nil if this validator takes no part in committee
-// changes.
+// newElection restores the election from the store. It returns nil if committee changes are disabled.
 func newElection(cfg *Config, caps *capabilities, store *journal) (*election, error) {
 	if cfg.Successions == nil || caps.memos == nil {
 		return nil, nil

@@ -154,8 +154,7 @@ func (e *engine) drain(first request) []request {
 	return reqs
 }
 
-// decide decides on payments in order. A vote can make pooled payments of its lane valid, and decide continues with
-// those.
+// decide decides on payments in order, and then on the pooled payments that the new votes may have made valid.
 func (e *engine) decide(reqs []request) {
 	err := e.replica.Update(func(b *fastpay.Board) {
 		for len(reqs) > 0 {
@@ -443,8 +442,7 @@ func (e *engine) followBoard() {
 	e.retry(waiting)
 }
 
-// checkOwnVote is the rollback guard of section 4.4: a verified own vote that is not in the store means that the store
-// was rolled back.
+// checkOwnVote is the rollback guard of section 4.4: an own vote that the store lacks proves a rollback.
 func (e *engine) checkOwnVote(cert *fastpay.Certificate) {
 	known, err := e.journal.has(cert.ID(), cert.Root())
 	if err != nil || known {

@@ -13,8 +13,7 @@ import (
 // ErrNoSeat means that this validator is not a member of a committee.
 var ErrNoSeat = errors.New("this validator is not a member of the committee")
 
-// gates publishes, for each committee, whether this validator signs. The engine sets them. It is safe for concurrent
-// use.
+// gates publishes whether this validator signs for each committee. It is safe for concurrent use.
 type gates struct {
 	mu      sync.Mutex            // guards reasons
 	reasons map[common.Hash]error // why nothing is signed, by committee; nil if signing is enabled

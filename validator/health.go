@@ -43,8 +43,7 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 	return health.Bad(health.Down, "fix the reported cause, but never delete the data directory: a validator that loses its votes can vote twice", "this validator does not sign: %v", reason)
 }
 
-// shortages returns the duties that this validator announces as unavailable to its peers. Temporary problems are not
-// announced.
+// shortages returns the duties that this validator announces as unavailable. It omits temporary problems.
 func (v *Validator) shortages() (out []p2p.Lack) {
 	if v.judgeSigning(health.OK).Severity == health.Down {
 		out = append(out, p2p.LackVotes)

@@ -49,8 +49,7 @@ func (v *Validator) enqueue(p fastpay.Payment, reply *chan p2p.SubmitResult) err
 	}
 }
 
-// GossipPayment implements [p2p.Sink]. Payments normally arrive by gossip, and wallets use Submit for those that gossip
-// loses.
+// GossipPayment implements [p2p.Sink]. Payments normally arrive by gossip, and by Submit if gossip loses them.
 func (v *Validator) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
 	return v.GossipPayments(from, []fastpay.Payment{p})[0]
 }

@@ -56,8 +56,7 @@ func (a *registrations) set(final int, failure error) {
 	a.changed.Notify()
 }
 
-// awaitRegistration waits until the chain can settle a committee's payments. Until then, the seat's gate reports
-// errUnregistered.
+// awaitRegistration waits until the chain can settle a committee's payments, reporting errUnregistered meanwhile.
 func (v *Validator) awaitRegistration(ctx context.Context, c *fastpay.Committee) error {
 	// The committee of the network file has index -1. Peers check at startup that the vault knows it.
 	index := slices.IndexFunc(v.cfg.Rules.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Committee().ID() == c.ID() })
@@ -91,7 +90,7 @@ func (v *Validator) judgeRegistration(c *fastpay.Committee) health.Finding {
 		"this validator does not sign: %v", reason)
 }
 
-// registerCommittees sends each succession to the vault, in order, until ctx ends. It requires no seat and no vote key.
+// registerCommittees sends each succession to the vault, in order. It requires no seat and no vote key.
 func (v *Validator) registerCommittees(ctx context.Context) error {
 	select {
 	case <-v.chainKnown: // nothing is sent to an unverified chain

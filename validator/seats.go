@@ -37,8 +37,7 @@ func (s *seats) add(state *seatState) {
 	s.all.Store(&next)
 }
 
-// newSeatState returns a seat that may not sign yet. Its ledger reads the Board, and must be used under the replica's
-// lock.
+// newSeatState returns a seat that may not sign yet. Its ledger must be used under the replica's lock.
 func newSeatState(b *fastpay.Board, s seat) *seatState {
 	return &seatState{seat: s, ledger: fastpay.NewLedger(b, s.committee), closed: errRecovering}
 }

@@ -10,8 +10,7 @@ import (
 // Schema names the format of [Document].
 const Schema = "allegro.bench/v1"
 
-// Document is the JSON form of a benchmark. The name of each time ends in its unit. Parts that were not measured are
-// omitted.
+// Document is a benchmark in JSON. Each time's name ends in its unit. Unmeasured parts are omitted.
 type Document struct {
 	Schema  string           `json:"schema"`
 	Version string           `json:"version"`

@@ -93,8 +93,7 @@ func (n *Network) resetListeners() {
 	}
 }
 
-// awaitNotifications waits up to drainTime for the notifications of a run's certified payments, and returns their
-// times.
+// awaitNotifications waits up to drainTime for the notifications of a run's payments, and returns their times.
 func (n *Network) awaitNotifications(ctx context.Context, r *run) map[fastpay.ID]time.Duration {
 	if len(n.listeners) == 0 {
 		return nil

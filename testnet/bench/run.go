@@ -14,8 +14,7 @@ import (
 
 // Load describes the payments of a run.
 type Load struct {
-	// Rate is the number of payments started per second, regardless of their outcome. If it is 0, InFlight limits the
-	// load.
+	// Rate is the number of payments started per second, whatever their outcome. If it is 0, InFlight applies.
 	Rate float64
 	// InFlight is the number of concurrent payments per account, if Rate is 0.
 	InFlight int

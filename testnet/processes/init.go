@@ -125,8 +125,7 @@ func (n *Net) save() error {
 	return n.write(filepath.Join(n.dir, stateName), data)
 }
 
-// makeNodeKeys generates the public key of each validator's chain node. The development chain simulates the nodes and
-// signs nothing.
+// makeNodeKeys generates the public keys of the validators' chain nodes, which the development chain simulates.
 func (n *Net) makeNodeKeys() error {
 	n.state.NodeKeys = make(map[string]netfile.Key)
 	for i := range n.state.Spec.Validators {

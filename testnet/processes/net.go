@@ -34,8 +34,7 @@ type Spec struct {
 	// ChainURLs are the nodes of an external chain, to which peers are assigned round-robin. BlockTime must be that
 	// chain's. If it is empty, the network runs its own development chain.
 	ChainURLs []string `json:"chain_urls,omitempty"`
-	// Tempo is the path of Tempo's node program, which then runs the network's own chain. If it is empty, the embedded
-	// chain is used.
+	// Tempo is the path of Tempo's node program, to run the network's own chain. Empty selects the embedded chain.
 	Tempo string `json:"tempo,omitempty"`
 	// Finality selects the blocks that count as final.
 	Finality netfile.Finality `json:"finality"`

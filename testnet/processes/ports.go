@@ -21,7 +21,7 @@ func portsOf(ports []int, i int) peerPorts {
 
 func onLoopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
-// The range lies below the ephemeral ports, because an outgoing connection could take one of those between init and up.
+// The range lies below the ephemeral ports, which an outgoing connection could take between init and up.
 const firstPort, lastPort = 10_000, 30_000
 
 // portBlock is the number of ports in a block, which is enough for ten peers. A network takes whole blocks, so another

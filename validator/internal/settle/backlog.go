@@ -9,8 +9,7 @@ import (
 // minRate is the lowest estimate of the gas that a block gives to the network.
 const minRate = vaultlist.BlockGas / 32
 
-// backlog estimates how long the chain needs for the payments that no block has executed. The admission's lock guards
-// it.
+// backlog estimates how long the chain needs for the unexecuted payments. The admission's lock guards it.
 type backlog struct {
 	blockTime time.Duration
 

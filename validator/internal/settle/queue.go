@@ -16,7 +16,7 @@ const (
 	waiveAfter = 4 * time.Second
 )
 
-// schedule queues a payment if this validator should submit it now, and sets its timer. Every open payment has a timer.
+// schedule queues a payment if this validator should submit it now, and always sets its timer.
 func (s *Settler) schedule(u *unsettled) {
 	now, slack := s.cfg.Now(), s.slack(u)
 	if s.sendable(u) {
@@ -173,7 +173,7 @@ func (s *Settler) backOff(u *unsettled, failure *attempt) {
 	s.postpone(u, s.cfg.Now().Add(wait), failure)
 }
 
-// waitFor postpones a payment until the next attempt at blocker, which is in its closure, and reports the same failure.
+// waitFor postpones a payment until the next attempt at blocker, a dependency, and reports the same failure.
 func (s *Settler) waitFor(u, blocker *unsettled) {
 	now := s.cfg.Now()
 	if !blocker.retry.After(now) {

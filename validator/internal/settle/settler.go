@@ -227,8 +227,7 @@ func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 	return u
 }
 
-// settle schedules payments, submits as much of the queue as the chain can take, and reports whether the node accepted
-// anything.
+// settle schedules payments, submits as many as the chain can take, and reports whether the node accepted any.
 func (s *Settler) settle(ctx context.Context, ids []fastpay.ID) (accepted bool) {
 	if s.head == (fastpay.Block{}) {
 		for _, id := range ids {

@@ -62,7 +62,7 @@ func (s *sponsor) balance() int64 {
 	return 0
 }
 
-// maxUnits bounds amounts in the validator's bookkeeping, so that sums of them fit an int64. It is four million dollars.
+// maxUnits, four million dollars, bounds amounts in the bookkeeping, so that their sums fit an int64.
 const maxUnits = 1 << 42
 
 // units converts an amount of the fee token, saturating at maxUnits.

@@ -71,7 +71,7 @@ func (q *subBlock) submit(ctx context.Context) (accepted bool) {
 	return accepted
 }
 
-// gatherAtHome returns the part of a payment's closure that belongs to this validator's node and fits into its sub-block.
+// gatherAtHome returns the part of a payment's closure that this validator's sub-block can take now.
 func (q *subBlock) gatherAtHome(u *unsettled) (group []*attempt) {
 	q.cfg.Replica.Read(func(b *fastpay.Board) {
 		order := q.closure(b, u, func(fastpay.ID) bool { return false })

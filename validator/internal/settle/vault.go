@@ -117,8 +117,7 @@ func (l *vaultBatcher) submit(ctx context.Context) (accepted bool) {
 	return accepted
 }
 
-// affordableGas returns the gas limit that the sponsor can pay for at the usual tip until the next block. It is at
-// least 1.
+// affordableGas returns the gas limit, at least 1, that the sponsor can afford at the usual tip in this block.
 func (l *vaultBatcher) affordableGas() uint64 {
 	payer := l.Payer(0)
 	perBlock := max(units(payer.Fee(vaultlist.BlockGas)), 1)
@@ -182,8 +181,7 @@ func (l *vaultBatcher) build(ctx context.Context, d *draft) *vaultlist.List {
 	return nil
 }
 
-// prove returns a list of as many of a draft's first payments as fit, with a quorum's signatures or else with their
-// QCs.
+// prove returns a list of the draft's first payments that fit, with a quorum's signatures or else their QCs.
 func (l *vaultBatcher) prove(ctx context.Context, d *draft) *vaultlist.List {
 	if !d.useQCs {
 		list := &vaultlist.List{Committee: d.seat.Committee, MaxGas: d.maxGas}
