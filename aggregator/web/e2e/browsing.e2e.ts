@@ -33,7 +33,7 @@ describe('browsing', () => {
     history = Array.from({ length: 45 }, (_, i) => {
       const n = 45 - i;
       const evidence = {
-        cause: 'settled', block: String(n), block_hash: hash('b', n), block_time: String(Math.floor((Date.now() - i * HOUR) / 1000)),
+        cause: 'settled' as const, block: String(n), block_hash: hash('b', n), block_time: String(Math.floor((Date.now() - i * HOUR) / 1000)),
         chain_tx_hash: hash('c', n), outflow_tx_hash: null, parent: null, claimant: null, receipt: null,
       };
       return fake.payment(n, 'FINALIZED', i * HOUR, { note: noteHash(`INV-${n}`), included_height: String(n), chain_tx_hash: hash('c', n), stage_evidence: evidence, why: 'a final block has it' });

@@ -6,7 +6,7 @@ import { key, World } from '../peer/world.ts';
 import { encodeEnvelope, fileOf, Network, signingHashOf, toHex, txIdOf, type Envelope } from '../verifier/index.ts';
 import { checksummed } from '../src/checksum.ts';
 import { requestURI } from '../src/request/request.ts';
-import type { Stage } from '../src/api/documents.ts';
+import type { Stage, StageEvidence } from '../src/api/documents.ts';
 import { go, inspect, launch, visit, type Visit } from './browser.ts';
 import { ALICE, BLOCK_MS, BOB, Fake } from './fake.ts';
 
@@ -263,8 +263,8 @@ describe('states of the page', () => {
   });
 
   test('every end that is none of a payment’s is shown with its reason', async () => {
-    const evidence = { cause: 'unused', block: '44', block_hash: `0x${'44'.repeat(32)}`, block_time: '1900000000', chain_tx_hash: null, outflow_tx_hash: null, parent: null, claimant: null, receipt: null };
-    const executed = (cause: string) => ({ stage_evidence: { ...evidence, cause }, included_height: '44' });
+    const evidence = { cause: 'unused' as const, block: '44', block_hash: `0x${'44'.repeat(32)}`, block_time: '1900000000', chain_tx_hash: null, outflow_tx_hash: null, parent: null, claimant: null, receipt: null };
+    const executed = (cause: StageEvidence['cause']) => ({ stage_evidence: { ...evidence, cause }, included_height: '44' });
     fake.payments(
       fake.payment(1, 'REJECTED', 9000, { waiting: [{ validator: 'dave', code: 'INSUFFICIENT_FUNDS', problem: 'has 5.00, needs 10.00' }] }),
       fake.payment(2, 'EXPIRED', 8000, { stage_evidence: evidence, why: 'its time to be executed has passed' }), fake.payment(3, 'FAILED', 7000, executed('reverted')),

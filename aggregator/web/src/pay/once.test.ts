@@ -4,7 +4,7 @@ import type { Payment, Stage, StageEvidence } from '../api/documents.ts';
 import { payment } from '../payments/payment.fixture.ts';
 import { cameToNothing, paidElsewhere, repeats } from './once.ts';
 
-const evidence = (cause: string): StageEvidence => ({ cause, block: '42', block_hash: '0x', block_time: '1', chain_tx_hash: null, outflow_tx_hash: null, parent: null, claimant: null, receipt: null });
+const evidence = (cause: StageEvidence['cause']): StageEvidence => ({ cause, block: '42', block_hash: '0x', block_time: '1', chain_tx_hash: null, outflow_tx_hash: null, parent: null, claimant: null, receipt: null });
 
 test('only a payment that came to nothing for good is made again without being asked', () => {
   const stages: (Stage | null)[] = [null, 'ACCEPTED', 'CERTIFIED', 'QUEUED_ONCHAIN', 'INCLUDED', 'FINALIZED', 'REJECTED'];
