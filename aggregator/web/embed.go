@@ -16,8 +16,6 @@ import (
 // dist is the output of `npm run build`. It is committed so that building the program requires only Go. CI rebuilds it
 // and compares.
 //
-// //go:embed all:dist
-//
 //go:embed all:dist
 var dist embed.FS
 

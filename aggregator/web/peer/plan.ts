@@ -65,7 +65,7 @@ export function planPayment(n: Network, board: Board, q: Request): Envelope {
   let expiry = min(q.now + lifeOf(n), endOf(q));
   for (const id of new Set([...parents, ...pending.flatMap((r) => r.tx.envelope.parents)])) expiry = min(expiry, effectiveExpiry(board, id) ?? expiry);
   if (expiry < least) {
-    throw unavailable(`a cited payment or the committee ends at chain time ${expiry}, too soon for another payment on top: wait until it is on the chain`);
+    throw unavailable('a cited payment or the committee expires at {until}, too soon for a payment that depends on it: wait until it is on the chain', expiry);
   }
   return {
     chainId: n.chainId, committeeId: q.committee.id, asset: q.lane.asset, sender: q.lane.sender, seq,
@@ -130,7 +130,7 @@ function standOf(slots: Record[], { known, committee }: Payer, chainTime: bigint
   const above = all.filter((r) => r.committee === committee || isFinal(r));
   // Anybody can have a payment executed that was signed for another committee, until it expires.
   const old = all.find((r) => !above.includes(r) && !executed.has(r.tx.envelope.seq) && (r.tx.envelope.validBefore > chainTime || !unused.includes(r.hint)));
-  if (old) throw unavailable(`payment ${old.tx.id} was signed for another committee: wait until the validators say that it was executed, or that it expired at chain time ${old.tx.envelope.validBefore}`);
+  if (old) throw unavailable(`payment ${old.tx.id} was signed for another committee: wait until the validators report that it was executed, or that it expired at {until}`, old.tx.envelope.validBefore);
   const generation = above.reduce((newest, r) => (r.tx.envelope.restart > newest ? r.tx.envelope.restart : newest), 0n);
   const open = above.filter((r) => !isFinal(r) && r.tx.envelope.restart === generation);
   const dead = open.some((r) => displaced.includes(r.hint) || r.hint === 'EXPIRED' || r.tx.envelope.validBefore <= chainTime);
@@ -147,7 +147,7 @@ function standOf(slots: Record[], { known, committee }: Payer, chainTime: bigint
     }
     if (at.length > 1) throw new Refusal('EQUIVOCATION', `the account signed ${at.length} payments for slot ${seq}: it cannot pay until that is settled`);
     const r = at[0]!;
-    if (stageOf(r) === 'REJECTED' && !isFinal(r)) throw unavailable(`the validators refused payment ${r.tx.id}: the account can pay again when it expires at chain time ${r.tx.envelope.validBefore}`);
+    if (stageOf(r) === 'REJECTED' && !isFinal(r)) throw unavailable(`the validators refused payment ${r.tx.id}: the account can pay again when it expires at {until}`, r.tx.envelope.validBefore);
     pending.push(r);
   }
 }
@@ -157,7 +157,7 @@ function restartOf(open: Record[], chainTime: bigint): bigint {
   const other = open.find((r) => displaced.includes(r.hint));
   if (other) throw unavailable(`something else used the slot of payment ${other.tx.id} on the chain, which this tab cannot read: reload the page, or pay with allegro pay`);
   const last = open.reduce((latest, r) => (r.tx.envelope.validBefore > latest ? r.tx.envelope.validBefore : latest), 0n);
-  if (last > chainTime) throw unavailable(`a payment of the account expired unexecuted: it can pay again when its last payment expires at chain time ${last}`);
+  if (last > chainTime) throw unavailable('a payment expired without being executed: the account can pay again when its last payment expires at {until}', last);
   const untold = open.find((r) => !unused.includes(r.hint));
   if (untold) throw unavailable(`payment ${untold.tx.id} has expired, and no validator has said yet that it was not executed: wait for the next block`);
   return chainTime;
@@ -202,7 +202,7 @@ function fund(board: Board, pending: Record[], q: Request, fee: bigint, least: b
     parents.push(r.tx.id);
     have += r.tx.envelope.amount;
   }
-  if (have < debit) throw new Refusal('INSUFFICIENT_FUNDS', `${have} units are spendable by what this tab knows, the payment needs ${debit}`);
+  if (have < debit) throw new Refusal('INSUFFICIENT_FUNDS', { template: 'this tab finds {spendable} spendable, but the payment needs {needed}', amounts: { spendable: have, needed: debit } });
   return parents.sort();
 }
 
@@ -224,6 +224,6 @@ function min(a: bigint, b: bigint): bigint {
   return a < b ? a : b;
 }
 
-function unavailable(text: string): Refusal {
-  return new Refusal('TEMPORARY_UNAVAILABLE', text);
+function unavailable(template: string, until?: bigint): Refusal {
+  return new Refusal('TEMPORARY_UNAVAILABLE', until === undefined ? template : { template, times: { until } });
 }

@@ -1,3 +1,5 @@
+import { FieldError, type Fields } from './fields.ts';
+
 /** The reject codes of the protocol (section 4.6). Others may come from newer peers. */
 export type Code =
   | 'INVALID_FORMAT'
@@ -20,11 +22,11 @@ export type Code =
   | 'SETTLEMENT_BACKLOG';
 
 /** Refusal says why something was not taken. Its message starts with the code. */
-export class Refusal extends Error {
+export class Refusal extends FieldError {
   readonly code: Code;
 
-  constructor(code: Code, text: string) {
-    super(`${code}: ${text}`);
+  constructor(code: Code, text: string | Fields) {
+    super(text, `${code}: `);
     this.name = 'Refusal';
     this.code = code;
   }

@@ -1,4 +1,5 @@
 // The fee that a payer signs to reimburse whoever settles the payment, as in fastpay/fee.go.
+import { FieldError } from './fields.ts';
 
 /** Fees are a committee's fee terms, in units of the payment's asset. */
 export interface Fees {
@@ -28,13 +29,13 @@ export function requiredFee(fees: Fees, payment: { inVault: boolean; seq: bigint
 }
 
 /** FeeTooHigh reports a fee above the payer's maximum. Nothing was signed. */
-export class FeeTooHigh extends Error {
+export class FeeTooHigh extends FieldError {
   /** In token units, as is maxFee. */
   readonly fee: bigint;
   readonly maxFee: bigint;
 
   constructor(fee: bigint, maxFee: bigint) {
-    super(`the fee of ${fee} units is above the maximum of ${maxFee} units: nothing was signed`);
+    super({ template: 'the fee of {fee} is above the maximum of {maxFee}: nothing was signed', amounts: { fee, maxFee } });
     this.name = 'FeeTooHigh';
     this.fee = fee;
     this.maxFee = maxFee;
@@ -44,7 +45,8 @@ export class FeeTooHigh extends Error {
 /** checkFee throws unless a payer should sign a planned fee: it must be one that the terms name, and at most maxFee. */
 export function checkFee(fee: bigint, terms: Fees, maxFee: bigint = defaultMaxFee): void {
   if (fee !== terms.base && fee !== highestFee(terms)) {
-    throw new Error(`the plan's fee is ${fee} units, but the network requires ${terms.base} units, or ${highestFee(terms)} units with the surcharge: nothing was signed`);
+    const template = "the plan's fee is {fee}, but the network requires {base}, or {highest} with the surcharge: nothing was signed";
+    throw new FieldError({ template, amounts: { fee, base: terms.base, highest: highestFee(terms) } });
   }
   if (fee > maxFee) throw new FeeTooHigh(fee, maxFee);
 }

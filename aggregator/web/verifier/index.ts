@@ -10,6 +10,7 @@ export { Committee, type Member, short } from './committee.ts';
 export { type Deadline, deadlineOf } from './deadline.ts';
 export { debitOf, encodeEnvelope, type Envelope, laneOf, readEnvelope, signingHashOf, transferOf, txIdOf } from './envelope.ts';
 export { noteHash } from './note.ts';
+export { FieldError } from './fields.ts';
 export { type Code, invalid, Refusal, type Verdict, verdictOf } from './errors.ts';
 export type { Evidence } from './evidence.ts';
 export { checkFee, defaultMaxFee, type Fees, highestFee, requiredFee } from './fee.ts';

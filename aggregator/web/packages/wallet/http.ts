@@ -1,5 +1,6 @@
 // The HTTP API of an aggregator, as far as a wallet uses it.
 import { parseEvents } from '../../src/api/stream.ts';
+import type { Fields } from '../../verifier/fields.ts';
 import type { Network } from '../../verifier/network.ts';
 import type { QC } from '../../verifier/qc.ts';
 
@@ -36,12 +37,15 @@ export interface Progress {
 export class Refused extends Error {
   readonly status: number;
   readonly code: string;
+  /** The amounts and times in the message, if the aggregator sent them. */
+  readonly fields?: Fields | undefined;
 
-  constructor(status: number, code: string, message: string) {
+  constructor(status: number, code: string, message: string, fields?: Fields) {
     super(message);
     this.name = 'Refused';
     this.status = status;
     this.code = code;
+    this.fields = fields;
   }
 
   get retryable(): boolean {
@@ -181,8 +185,8 @@ async function refusalOf(response: Response): Promise<Refused> {
   const { status, url } = response;
   const text = await textOf(response);
   try {
-    const { code, error } = JSON.parse(text) as { code?: unknown; error: string };
-    if (typeof code === 'string') return new Refused(status, code, error);
+    const { code, error, fields } = JSON.parse(text) as { code?: unknown; error: string; fields?: Fields };
+    if (typeof code === 'string') return new Refused(status, code, error, fields);
   } catch {
     // A proxy answers with a page of its own while the aggregator behind it restarts.
   }

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { parseEvents } from './stream.ts';
 import type {
-  Account, ChainHead, Committee, Condition, DemoAccount, DemoTakeBack, Head, NetworkJSON, Payment, PaymentPage, Peer, Prepared, Received, Submitted, Topic,
+  Account, ChainHead, Committee, Condition, DemoAccount, DemoTakeBack, ErrorBody, Head, NetworkJSON, Payment, PaymentPage, Peer, Prepared, Received, Submitted, Topic,
 } from './documents.ts';
 
 /** Beside the page, which a proxy may serve below a path of its own. */
@@ -23,13 +23,15 @@ export class APIError extends Error {
   readonly status: number;
   readonly code: string;
   readonly hint: string | null;
+  readonly fields: ErrorBody['fields'];
 
-  constructor(status: number, code: string, message: string, hint: string | null) {
+  constructor(status: number, code: string, message: string, hint: string | null, fields?: ErrorBody['fields']) {
     super(message);
     this.name = 'APIError';
     this.status = status;
     this.code = code;
     this.hint = hint;
+    this.fields = fields;
   }
 }
 
@@ -53,9 +55,9 @@ async function request(path: string, init: RequestInit = {}, timeout = TIMEOUT_M
 async function problemOf(response: Response): Promise<APIError> {
   const text = await response.text();
   try {
-    const body = JSON.parse(text) as { error?: unknown; code?: unknown; hint?: unknown };
+    const body = JSON.parse(text) as Partial<ErrorBody>;
     if (typeof body.error === 'string') {
-      return new APIError(response.status, String(body.code ?? ''), body.error, typeof body.hint === 'string' ? body.hint : null);
+      return new APIError(response.status, String(body.code ?? ''), body.error, typeof body.hint === 'string' ? body.hint : null, body.fields);
     }
   } catch {
     // No JSON: whatever stands between here and the aggregator answered.

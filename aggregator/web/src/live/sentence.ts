@@ -1,6 +1,5 @@
 // The sentences beside the height. Pure: they say only what was seen.
 import { capital, list, short, spoken } from '../format.ts';
-import { plainly } from '../pay/words.ts';
 import { judge, type BlockSeen, type Verdict } from '../payments/verdict.ts';
 import { begunAt, certified, failed, onChain, overdue, type PaymentView } from '../payments/view.ts';
 import { lookOf } from '../payments/stage.ts';
@@ -32,7 +31,7 @@ export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null
   if (!last) return { tone: 'plain', text: 'No payment yet.', aside: 'Make one under Pay.' };
   const { name } = words;
   const lost = chain.find(failed);
-  if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: whyLost(lost, words) };
+  if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: whyLost(lost) };
   const late = chain.find(overdue);
   if (late) return { tone: 'bad', text: `${name(late.from)}’s payment to ${name(late.to)} is overdue.`, aside: 'No block took it before its deadline.' };
   const waiting = chain.find((p) => !certified(p));
@@ -54,9 +53,9 @@ export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null
 }
 
 /** The aggregator's reason as a sentence. Whole hashes are on the payment's own page. */
-function whyLost(p: PaymentView, { money }: Words): string {
-  if (!p.document?.why) return lookOf(p.stage).meaning;
-  return `${capital(plainly(p.document.why, (units) => money(units, p.asset))).replace(/0x[0-9a-f]{40,}/gi, short)}.`;
+function whyLost(p: PaymentView): string {
+  if (!p.document?.why || p.stage === 'REJECTED') return lookOf(p.stage).meaning;
+  return `${capital(p.document.why).replace(/0x[0-9a-f]{40,}/gi, short)}.`;
 }
 
 /** The payments that passed the money on at once, up to the last one. */

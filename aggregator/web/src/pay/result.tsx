@@ -13,7 +13,7 @@ import { networkTime } from '../state/time.ts';
 import { Lens, waitingText } from '../timeline/lens.tsx';
 import { repeats } from './once.ts';
 import { forgetLast, sending, type Ordered, type Sending } from './send.ts';
-import { inTokens, refusalText } from './words.ts';
+import { refusalText } from './words.ts';
 
 export function Result() {
   const s = sending.value;
@@ -56,9 +56,9 @@ function Failed({ failure: { order, problem, code, hint, behind } }: { failure: 
             <p>{behindText(order, first)}</p>
             <PaymentLine p={first} />
           </>
-        ) : !twice && <p>{refusalText(code)} {inTokens(problem, order.asset)}</p>}
+        ) : !twice && <p>{problem}</p>}
         {code === 'INSUFFICIENT_FUNDS' && Boolean(order.maxFee) && <p>The account must cover the amount plus the fee.</p>}
-        {hint && <p>{inTokens(hint, order.asset)}</p>}
+        {hint && <p>{hint}</p>}
       </Notice>
       {twice && <ContestedWarning account={order.from} asset={order.asset} />}
     </>
@@ -97,7 +97,7 @@ function Known({ p, sent }: { p: PaymentView; sent: Sent }) {
       <Lens chain={chainOf(p.id, payments.value)} />
       {refusals.length > 0 && (
         <Notice tone="bad" title={`Refused by ${list(refusals.map((r) => r.name))}.`}>
-          <ul>{refusals.map((r) => <li key={r.name}><code>{r.code}</code> {refusalText(r.code)} {inTokens(r.problem, p.asset)}</li>)}</ul>
+          <ul>{refusals.map((r) => <li key={r.name}><code>{r.code}</code> {refusalText(r.code, r.problem)}</li>)}</ul>
         </Notice>
       )}
       {sent.explain && <p class="hint">{sent.explain}</p>}
@@ -110,7 +110,7 @@ function Unknown({ sent: { order, id, unheard } }: { sent: Sent }) {
   return (
     <Notice tone="open" title="The money may be on its way.">
       <p><Money units={order.amount} asset={order.asset} /> to <Name address={order.to} />, payment <Hash value={id} label="tx id" /></p>
-      <p>{inTokens(unheard ?? '', order.asset)} This page is checking what happened to it: do not pay again.</p>
+      <p>{unheard} This page is checking what happened to it: do not pay again.</p>
     </Notice>
   );
 }

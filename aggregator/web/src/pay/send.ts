@@ -5,10 +5,11 @@ import * as api from '../api/client.ts';
 import { certified, failed } from '../payments/view.ts';
 import { parseRequest, requestURI, type PaymentRequest } from '../request/request.ts';
 import { noteSigned } from '../state/signed.ts';
-import { clock, link, network, payments, putPayments, tabPeer } from '../state/store.ts';
+import { clock, link, moneyOf, network, payments, putPayments, tabPeer } from '../state/store.ts';
 import type { Payer } from './accounts.ts';
 import { notePaid, paidFor } from './once.ts';
 import { signPayment } from './wallet.ts';
+import { errorText } from './words.ts';
 
 export interface Order {
   payer: Payer;
@@ -117,15 +118,14 @@ async function payRequest(order: Order, request: PaymentRequest): Promise<Sendin
 }
 
 function failure(order: Ordered, cause: unknown): Sending {
-  const problem = textOf(cause);
-  const first = [...payments.value.values()].find((p) => !certified(p) && !failed(p) && problem.includes(p.id));
+  const first = [...payments.value.values()].find((p) => !certified(p) && !failed(p) && String(cause).includes(p.id));
   return {
-    state: 'failed', order, problem, code: cause instanceof Error && 'code' in cause ? String(cause.code) : '',
+    state: 'failed', order, problem: textOf(cause, order), code: cause instanceof Error && 'code' in cause ? String(cause.code) : '',
     hint: cause instanceof api.APIError ? cause.hint : null, behind: first?.id ?? null,
   };
 }
 
-const textOf = (problem: unknown): string => (problem instanceof Error ? problem.message : String(problem));
+const textOf = (cause: unknown, { asset }: Ordered): string => errorText(cause, (units) => moneyOf(units, asset));
 
 /** Keeps that a payment is signed, before anybody else learns of it. */
 function keep(order: Order, id: string, signed: string | null, envelope: string | null): void {
@@ -202,7 +202,7 @@ async function sendByAggregator(order: Order, again: boolean): Promise<Sending> 
       throw problem;
     }
     void pursue(sent.order, checked.txId, handOver);
-    return { ...sent, unheard: textOf(problem) };
+    return { ...sent, unheard: textOf(problem, sent.order) };
   }
 }
 

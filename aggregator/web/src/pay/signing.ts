@@ -2,7 +2,7 @@
 // decoded, compared with what the payer ordered and hashed anew before a key touches it.
 // Loaded when somebody pays: it brings the curves.
 import {
-  callsOf, checkFee, encode, encodeEnvelope, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
+  callsOf, checkFee, encode, encodeEnvelope, FieldError, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
   type Envelope, type Fees, type Hex, type NetworkJSON, type Tx,
 } from '../../verifier/index.ts';
 import type { Prepared } from '../api/documents.ts';
@@ -42,13 +42,15 @@ export function check(plan: Pick<Prepared, 'tx_id' | 'envelope' | 'signing_hash'
   outer.end();
   const differs = (what: string, has: unknown, wants: unknown) => {
     if (String(has).toLowerCase() !== String(wants).toLowerCase()) {
-      throw new Error(`the plan's ${what} is ${String(has)}, the order says ${String(wants)}: nothing was signed`);
+      throw new Error(`the plan's ${what} is ${String(has)}, but the order has ${String(wants)}: nothing was signed`);
     }
   };
   differs('payer', envelope.sender, order.from);
   differs('payee', envelope.recipient, order.to);
   differs('token', envelope.asset, order.asset);
-  differs('amount', `${envelope.amount} units`, `${order.amount} units`);
+  if (envelope.amount !== order.amount) {
+    throw new FieldError({ template: "the plan's amount is {planned}, but the order has {ordered}: nothing was signed", amounts: { planned: envelope.amount, ordered: order.amount } });
+  }
   differs('note', envelope.note, noteHash(order.note));
   const committee = network.committeeOf(envelope.committeeId);
   differs('chain', envelope.chainId, network.chainId);

@@ -1,22 +1,30 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { plainly, refusalText } from './words.ts';
+import { Refusal } from '../../verifier/errors.ts';
+import { FeeTooHigh } from '../../verifier/fee.ts';
+import { APIError } from '../api/client.ts';
+import { errorText, refusalText } from './words.ts';
 
-test('refusals about fees and settlement are explained', () => {
-  for (const code of ['FEE_TOO_LOW', 'SPONSOR_UNFUNDED', 'BUDGET_EXHAUSTED', 'PAYER_LIMIT', 'SETTLEMENT_BACKLOG']) assert.match(refusalText(code), /^[A-Z].*\.$/);
-  for (const code of [null, '', 'EXPIRED', 'constructor']) assert.equal(refusalText(code), '');
-  assert.equal(plainly('the fee is 3000 units, this payment requires 9000 at block 4', (units) => `$${Number(units) / 1e6}`), 'the fee is $0.003, this payment requires $0.009 at block 4');
+const explained = (cause: unknown) => errorText(cause, (units) => `$${Number(units) / 1e6}`);
+
+test('a refusal without fields is explained by its code', () => {
+  for (const code of ['INSUFFICIENT_FUNDS', 'EXPIRED', 'FEE_TOO_LOW', 'SPONSOR_UNFUNDED', 'BUDGET_EXHAUSTED', 'PAYER_LIMIT', 'SETTLEMENT_BACKLOG']) {
+    assert.match(refusalText(code, '5 units'), /^[A-Z]\D*\.$/);
+  }
+  for (const code of [null, '', 'TEMPORARY_UNAVAILABLE', 'constructor']) assert.equal(refusalText(code, '5 units'), '5 units');
+  assert.equal(explained(new APIError(402, 'INSUFFICIENT_FUNDS', 'dave refused the payment: -3 units are spendable', null)), 'The account does not have enough money.');
+  assert.equal(explained('not an error'), 'not an error');
 });
 
-test('amounts are told in tokens, and times by the clock of the visitor', () => {
-  const said = (text: string) => plainly(text, (units) => `$${Number(units) / 1e6}`);
-  assert.equal(said('INSUFFICIENT_FUNDS: 5000000 units are spendable at block 11, the payment needs 12000000 (5000000 confirmed, certified in 0, out 0)'), '$5 can be spent now, and this payment needs $12');
+test('amounts are shown in tokens, and times in the time zone of the visitor', () => {
+  const shortfall = (amounts: Record<string, string>) => explained(new APIError(402, 'INSUFFICIENT_FUNDS', 'any text', null, { template: 'any template', amounts }));
+  assert.equal(shortfall({ spendable: '5000000', needed: '12000000', confirmed: '5000000' }), '$5 can be spent now, and this payment needs $12.');
   assert.equal(
-    said('dave refused: -3 units are spendable at block 1, the payment needs 2000000 (0 confirmed, certified in 0, out 3): several can move 4000000 units'),
-    'dave refused: $0 can be spent now, and this payment needs $2: several can move $4',
+    shortfall({ spendable: '-3', needed: '2000000', spendable_in_all: '4000000' }),
+    '$0 can be spent now, and this payment needs $2. Several smaller payments can move $4 in total.',
   );
-  assert.equal(said('1000000 units are spendable by what this tab knows, the payment needs 2000000'), '$1 can be spent now, and this payment needs $2');
-  assert.equal(said('account 0x12 holds 10000 units of token 0x20 at block 7, a payment needs 20000'), 'account 0x12 holds $0.01 of token 0x20 at block 7, a payment needs $0.02');
-  assert.equal(said('the confirmed balance of 2500000 units covers it'), 'the confirmed balance of $2.5 covers it');
-  assert.equal(said('wait until it expires at chain time 1798118318'), `wait until it expires at ${new Date(1798118318000).toLocaleString()}`);
+  assert.equal(explained(new FeeTooHigh(9000n, 3000n)), 'the fee of $0.009 is above the maximum of $0.003: nothing was signed');
+  const wait = new Refusal('TEMPORARY_UNAVAILABLE', { template: 'wait until {until}', times: { until: 1798118318n } });
+  assert.equal(wait.message, 'TEMPORARY_UNAVAILABLE: wait until chain time 1798118318');
+  assert.equal(explained(wait), `wait until ${new Date(1798118318000).toLocaleString()}`);
 });

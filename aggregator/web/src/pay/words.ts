@@ -1,27 +1,27 @@
-// What an aggregator or a validator says of a payment, for people.
-import { moneyOf } from '../state/store.ts';
+// Explains errors and refusals to the visitor.
+import { type Fields, render } from '../../verifier/fields.ts';
 
-/** Says a text about a payment of some token plainly. */
-export const inTokens = (text: string, asset: string): string => plainly(text, (units) => moneyOf(units, asset));
-
+/** The codes that can be explained without their text. A validator's refusal has no fields, because the wire format has none. */
 const REFUSALS: Record<string, string> = {
+  INSUFFICIENT_FUNDS: 'The account does not have enough money.',
   FEE_TOO_LOW: 'The fee is lower than this validator requires.',
   SPONSOR_UNFUNDED: 'This validator cannot pay the chain’s gas right now.',
   BUDGET_EXHAUSTED: 'This validator has used up its gas budget for the hour.',
   PAYER_LIMIT: 'This account has reached its hourly limit of payments.',
   SETTLEMENT_BACKLOG: 'Too many payments are waiting for the chain.',
+  EXPIRED: 'The payment has expired, or expires too soon to be settled.',
 };
 
-/** Explains a refusal that concerns fees or settlement. It returns an empty text for any other code. */
-export const refusalText = (code: string | null): string => (code !== null && Object.hasOwn(REFUSALS, code) ? REFUSALS[code]! : '');
+/** Explains a refusal by its code, or returns its text if the code alone says too little. */
+export const refusalText = (code: string | null | undefined, text: string): string => (code && Object.hasOwn(REFUSALS, code) ? REFUSALS[code]! : text);
 
-/** Says amounts in tokens and times by the visitor's clock. money writes units of the payment's token. */
-export function plainly(text: string, money: (units: bigint) => string): string {
-  const amount = (units: string) => money(BigInt(units));
-  return text
-    .replace(/(?:[A-Z_]+: )?(-?\d+) units are spendable [^,]*, the payment needs (\d+)(?: \([^)]*\))?/g,
-      (_, has: string, needs: string) => `${amount(has.startsWith('-') ? '0' : has)} can be spent now, and this payment needs ${amount(needs)}`)
-    .replace(/\b(\d+) units\b/g, (_, units: string) => amount(units))
-    .replace(/(?<=\ba payment needs |which needs |this payment requires )\d+/g, amount)
-    .replace(/\bchain time (\d+)/g, (_, seconds: string) => new Date(Number(seconds) * 1000).toLocaleString());
+/** Explains an error, with its amounts in tokens and its times in the visitor's time zone. money formats token units. */
+export function errorText(cause: unknown, money: (units: bigint) => string): string {
+  if (!(cause instanceof Error)) return String(cause);
+  const { code, fields } = cause as { code?: string; fields?: Fields };
+  if (!fields) return refusalText(code, cause.message);
+  const { spendable, needed, spendable_in_all: inAll } = fields.amounts ?? {};
+  const template = spendable === undefined || needed === undefined ? fields.template
+    : `{spendable} can be spent now, and this payment needs {needed}.${inAll === undefined ? '' : ' Several smaller payments can move {spendable_in_all} in total.'}`;
+  return render({ ...fields, template }, (units) => money(units < 0n ? 0n : units), (seconds) => new Date(Number(seconds) * 1000).toLocaleString());
 }

@@ -6,7 +6,7 @@ import { shownWith } from '../live/featured.ts';
 import { StageCell } from '../live/table.tsx';
 import { Card, Fact, Facts, Hash, Loading, Money, Name, Notice, Scroll, Title } from '../shell/parts.tsx';
 import { saveAs } from '../shell/save.ts';
-import { inTokens } from '../pay/words.ts';
+import { refusalText } from '../pay/words.ts';
 import { stale } from '../shell/ticker.ts';
 import { When } from '../shell/when.tsx';
 import { assetOf, inVault, latest, link, nameOf, payments, tabPeer } from '../state/store.ts';
@@ -52,7 +52,7 @@ function Known({ p }: { p: PaymentView }) {
       <p class="lead"><StageCell p={p} /> <span>{overdue(p) ? OVERDUE : <>{lookOf(p.stage).meaning}{inVault.value && certified(p) && ` ${whose(p)}`}</>}</span></p>
       {inVault.value && pending && !overdue(p) && <p class="hint">{LOST_ONLY_IF}</p>}
       {verdict && <p class="verdict">{capital(verdict)}.</p>}
-      {p.evidence && p.document && !onChain(p) && <Notice tone={failed(p) ? 'bad' : 'plain'} title={capital(inTokens(p.document.why, p.asset))}>{p.evidence.chain_tx_hash && <p>Chain transaction <Hash value={p.evidence.chain_tx_hash} label="hash of the chain transaction" /></p>}</Notice>}
+      {p.evidence && p.document && !onChain(p) && <Notice tone={failed(p) ? 'bad' : 'plain'} title={capital(p.document.why)}>{p.evidence.chain_tx_hash && <p>Chain transaction <Hash value={p.evidence.chain_tx_hash} label="hash of the chain transaction" /></p>}</Notice>}
       {contested(p, payments.value.values()) && <ContestedWarning account={p.from} asset={p.asset} />}
       <Card title="Votes" aside={<span class="count">{p.weight} of {p.total}, {p.threshold} needed</span>}><Votes p={p} /></Card>
       {certified(p) && <Certified p={p} />}
@@ -98,7 +98,7 @@ function Votes({ p }: { p: PaymentView }) {
           {p.votes.map((v) => (
             <tr key={v.name}><th scope="row">{v.name}</th><td><span class="certified-text">✓ signed</span></td><td>{since(v.at ?? v.tabAt)}</td><td>{v.tabAt === null ? '–' : `✓ ${since(v.tabAt)}`}</td></tr>
           ))}
-          {p.waiting.map((w) => <tr key={w.name}><th scope="row">{w.name}</th><td colSpan={3}><span class="open-text">◔ {inTokens(w.problem, p.asset)}</span></td></tr>)}
+          {p.waiting.map((w) => <tr key={w.name}><th scope="row">{w.name}</th><td colSpan={3}><span class="open-text">◔ {refusalText(w.code, '')} {w.problem}</span></td></tr>)}
         </tbody>
       </table></Scroll>
       {!certified(p) && !failed(p) && <p class="hint">{waitingText(p)}</p>}

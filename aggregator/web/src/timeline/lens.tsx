@@ -1,7 +1,7 @@
 // The lens: the milliseconds between a payment and its quorum certificate, which are too
 // short for the timeline.
 import { capital, duration, list } from '../format.ts';
-import { inTokens } from '../pay/words.ts';
+import { refusalText } from '../pay/words.ts';
 import { begunAt, certified, failed, type PaymentView } from '../payments/view.ts';
 import { moneyOf, nameOf } from '../state/store.ts';
 import { excerpt } from './excerpt.ts';
@@ -96,6 +96,7 @@ function Mark({ x, kind }: { x: string; kind: Step['kind'] }) {
 /** Who has not voted yet, and why, as far as it is known. */
 export function waitingText(p: PaymentView): string {
   const votes = `${p.weight} of ${p.threshold} votes`;
-  if (p.waiting.length === 0) return votes;
-  return `${votes}, waiting for ${list(p.waiting.map((w) => capital(w.name)))}: ${inTokens(p.waiting[0]?.problem ?? '', p.asset)}`;
+  const [first] = p.waiting;
+  if (!first) return votes;
+  return `${votes}, waiting for ${list(p.waiting.map((w) => capital(w.name)))}: ${refusalText(first.code, first.problem).replace(/\.$/, '')}`;
 }
