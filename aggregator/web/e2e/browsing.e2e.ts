@@ -188,7 +188,7 @@ describe('browsing', () => {
     const held = fake.hold('GET /chain/head');
     await page.getByText('What you see may be out of date.').waitFor();
     held.answer();
-    await page.getByText('The aggregator does not answer.').waitFor({ state: 'detached' });
+    await page.getByText('The aggregator is not responding.').waitFor({ state: 'detached' });
     const opened = fake.opened;
     fake.mute = true;
     fake.payments(fake.payment(46, 'CERTIFIED', 0), ...history);
@@ -234,7 +234,7 @@ describe('browsing', () => {
     await row(46).waitFor();
     await page.getByLabel('Your name for this account').fill('Bakery');
     await page.getByRole('button', { name: 'Save' }).click();
-    await page.getByText('this browser keeps no site data').waitFor();
+    await page.getByText('this browser blocks site data').waitFor();
     await open(`#/pay?request=${requestFor('INV-99')}`);
     await page.getByTestId('asked-note').waitFor();
   });

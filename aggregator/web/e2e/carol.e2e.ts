@@ -46,7 +46,7 @@ describe('the page as one file', () => {
 
   test('it refuses what is no network file, and joins by one', async () => {
     await page.locator('input[type=file]').setInputFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('hello') });
-    await page.getByText('It is neither a network file nor addresses').waitFor();
+    await page.getByText('It is neither a network file nor a list of addresses').waitFor();
     await inspect(page, 'carol-opening');
     await page.locator('input[type=file]').setInputFiles(net.networkFile);
     await page.getByRole('button', { name: 'Join as a peer' }).click();
@@ -61,7 +61,7 @@ describe('the page as one file', () => {
 
   test('with a key made in the tab it is paid and pays', async () => {
     await go(page, '#/pay');
-    await page.getByRole('button', { name: 'Make an account in this tab' }).click();
+    await page.getByRole('button', { name: 'Create an account in this tab' }).click();
     own = (await page.locator('.facts .hash code').getAttribute('title')) ?? '';
     assert.match(own, /^0x[0-9a-f]{40}$/i);
     await net.run('exec', 'alice', '--', 'pay', '--to', own, '--amount', '5');

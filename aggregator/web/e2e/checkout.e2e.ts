@@ -71,7 +71,7 @@ describe('the invoices of a shop on a testnet', () => {
     assert.equal((await shop('invoices', 'show', 'INV-7 <b>ä&')).link, link);
     assert.equal(await page.evaluate(() => isSecureContext), false);
     assert.equal(await copied('link'), page.url());
-    await click(page, 'Make an account in this tab');
+    await click(page, 'Create an account in this tab');
     await click(page, 'Get $10.00 of test money');
     await page.getByText('can spend $10.00').waitFor();
     await inspectOnPhone(page, 'request-open');
@@ -133,7 +133,7 @@ test('a request follows what becomes of the money, and says when it cannot be pa
   await page.getByText('it did not go through').waitFor();
   assert.equal(await waysToPay(page), 2);
 
-  for (const [link, said] of [[linkOf({ expires: 1n }), 'It was good until'], [linkOf({ network: `0x${'00'.repeat(32)}` }), 'another network'], [linkOf({}).slice(0, -40), 'damaged']] as const) {
+  for (const [link, said] of [[linkOf({ expires: 1n }), 'It was valid until'], [linkOf({ network: `0x${'00'.repeat(32)}` }), 'another network'], [linkOf({}).slice(0, -40), 'damaged']] as const) {
     await page.goto(link);
     await page.getByText(said).waitFor();
     assert.equal(await waysToPay(page), 0, said);

@@ -256,7 +256,7 @@ describe('the page of a demo', () => {
       await order('Shy (wallet)', addressOf('bob'), '1');
       await page.getByText(/You declined in Shy. Nothing was signed./).waitFor();
       await order('Crook (wallet)', addressOf('bob'), '1');
-      await page.getByText(/signature is of 0x[0-9a-f]+, the sender is|signed another transaction/).waitFor();
+      await page.getByText(/signature is from 0x[0-9a-f]+, but the sender is|signed a transaction that is not this payment/).waitFor();
       await inspect(page, 'pay-failed');
       await order('Tempora (wallet)', addressOf('bob'), '1');
       await isCertified();

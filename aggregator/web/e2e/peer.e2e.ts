@@ -99,8 +99,8 @@ describe('a tab as a peer', () => {
   test('the visitor may trust this tab alone, and cut the page off', async () => {
     await go(page, '#/network');
     await page.getByLabel('Show only what this tab checked itself').check();
-    await page.getByLabel('Cut this page off from its aggregator').check();
-    await page.getByText('Cut off from the aggregator.').waitFor();
+    await page.getByLabel('Disconnect this page from its aggregator').check();
+    await page.getByText('Disconnected from the aggregator.').waitFor();
     await go(page, '#/pay');
     await orderPayment(page, 'Bob (demo account, its key is public)', addressOf('carol'), '0.25');
     await sentIsCertified(page);

@@ -120,8 +120,8 @@ describe('states of the page', () => {
     fake.payments(fake.payment(1, 'CERTIFIED', 3.2 * BLOCK_MS));
     fake.head(41, Date.now() - 4 * BLOCK_MS);
     await open();
-    await page.getByText(/The chain has shown no block for/).waitFor();
-    await page.getByText('No verdict until the chain moves again.').waitFor();
+    await page.getByText(/No new block for/).waitFor();
+    await page.getByText('Timings will resume with the next block.').waitFor();
     await page.locator('.timeline.stale svg').waitFor();
     assert.ok(!/before block|certified/.test((await page.locator('.timeline svg').textContent()) ?? ''));
     await inspect(page, 'state-stale');
@@ -285,13 +285,13 @@ describe('states of the page', () => {
     await page.getByText('No payment yet.').waitFor();
     fake.answers.set('GET /network', { status: 503, body: { error: 'this aggregator is stopping', code: 'STOPPING' } });
     fake.hangUp();
-    await page.getByText('The aggregator does not answer.').waitFor();
+    await page.getByText('The aggregator is not responding.').waitFor();
     await page.getByText(/this aggregator is stopping/).waitFor();
     await inspect(page, 'state-lost');
     fake.answers.set('GET /network', { body: fake.network });
     fake.payments(fake.payment(1, 'CERTIFIED', 100));
     await page.getByRole('cell', { name: 'CERTIFIED' }).waitFor();
-    await page.getByText('The aggregator does not answer.').waitFor({ state: 'detached' });
+    await page.getByText('The aggregator is not responding.').waitFor({ state: 'detached' });
   });
 
   test('after a gap that the aggregator cannot fill, all is loaded anew', async () => {
@@ -355,7 +355,7 @@ describe('states of the page', () => {
     await inspect(page, 'state-vault');
     await page.getByText('freezes its payer or the payer of any pending payment that it depends on').first().waitFor();
     fake.tell('payment', { ...told('CERTIFIED'), guarantee: 'none' });
-    await page.locator('.lead', { hasText: 'no block took it before its deadline' }).waitFor();
+    await page.locator('.lead', { hasText: 'no block included it before its deadline' }).waitFor();
     await go(page, '#/how');
     await page.getByText('a certificate makes it Bob’s, whatever Alice does').waitFor();
     assert.equal(await page.getByText('conditional').count(), 0);
@@ -463,7 +463,7 @@ describe('states of the page', () => {
     await page.setViewportSize({ width: 390, height: 660 });
     await open('#/pay');
     await payBob(page);
-    await page.getByRole('status').getByText('The payment is through.').waitFor();
+    await page.getByRole('status').getByText('The payment succeeded.').waitFor();
     await page.waitForFunction(() => {
       const heading = document.querySelector('.outcome h2')!;
       const { x, y, height } = heading.getBoundingClientRect();
@@ -584,7 +584,7 @@ describe('states of the page', () => {
     await open();
     await page.evaluate(([key, value]) => localStorage.setItem(key, value), [`allegro/paid/${uri}`, id] as const);
     await go(page, `#/pay?request=${uri}`);
-    await page.getByText(/^What became of payment .* is not known here/).waitFor();
+    await page.getByText(/^The outcome of payment .* is unknown/).waitFor();
     const button = page.getByRole('button', { name: 'Pay $1.00' });
     assert.ok(await button.isDisabled());
     fake.tell('payment', fake.payment(1, 'REJECTED', 10, { tx_id: id }));
@@ -613,7 +613,7 @@ describe('states of the page', () => {
     delete (fake.network as { digest?: string }).digest;
     await open('#/pay');
     await page.getByText('No wallet was found in this browser.').waitFor();
-    assert.equal(await page.getByRole('button', { name: 'Make an account in this tab' }).count(), 0);
+    assert.equal(await page.getByRole('button', { name: 'Create an account in this tab' }).count(), 0);
     await inspect(page, 'state-no-account');
   });
 });

@@ -37,7 +37,7 @@ describe('a tab of a network of processes', () => {
   let bob = '';
 
   test('no account is offered but the tab’s own, which is made and given money', async () => {
-    await page.getByRole('button', { name: 'Make an account in this tab' }).click();
+    await page.getByRole('button', { name: 'Create an account in this tab' }).click();
     await page.waitForFunction(() => document.querySelector('.facts .hash code')?.getAttribute('title')?.startsWith('0x'));
     own = (await page.locator('.facts .hash code').getAttribute('title')) ?? '';
     assert.match(own, /^0x[0-9a-f]{40}$/i);
@@ -59,17 +59,17 @@ describe('a tab of a network of processes', () => {
     await go(page, '#/');
     process.kill(aggregator.pid, 'SIGSTOP');
     try {
-      await page.getByText('The aggregator does not answer.').waitFor();
+      await page.getByText('The aggregator is not responding.').waitFor();
       await heightAbove(Number((await page.getByTestId('height').textContent())?.replace(/\D/g, '')));
     } finally {
       process.kill(aggregator.pid, 'SIGCONT');
     }
-    await page.getByText('The aggregator does not answer.').waitFor({ state: 'detached' });
+    await page.getByText('The aggregator is not responding.').waitFor({ state: 'detached' });
   });
 
   test('with the aggregator’s process killed, a payment is sent and certified from the tab', async () => {
     process.kill(aggregator.pid, 'SIGKILL');
-    await page.getByText('The aggregator does not answer.').waitFor();
+    await page.getByText('The aggregator is not responding.').waitFor();
     await go(page, '#/pay');
     await page.getByLabel('To', { exact: true }).fill(bob);
     await page.getByLabel('Amount').fill('2.5');
@@ -101,7 +101,7 @@ describe('a tab of a network of processes', () => {
   test('when the aggregator is back, the page follows it again', async () => {
     await net.run('start', aggregator.name);
     assert.equal((await net.aggregator()).url, aggregator.url);
-    await page.waitForFunction(() => !document.body.textContent?.includes('The aggregator does not answer.'));
+    await page.waitForFunction(() => !document.body.textContent?.includes('The aggregator is not responding.'));
     const row = page.locator('tr[data-id]').first();
     await page.waitForFunction(() => ['INCLUDED', 'FINALIZED'].includes(document.querySelector<HTMLElement>('tr[data-id]')?.dataset['stage'] ?? ''));
     assert.match((await row.textContent()) ?? '', /\$2\.50/);

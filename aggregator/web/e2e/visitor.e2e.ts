@@ -169,7 +169,7 @@ describe('a visitor', () => {
   test('is asked before an account is lost: with the tab, or to a backup', async () => {
     await page.addInitScript(() => { Storage.prototype.setItem = () => { throw new Error('no room'); }; });
     await page.goto(`${fake.url}/#/pay`);
-    await page.getByRole('button', { name: 'Make an account in this tab' }).click();
+    await page.getByRole('button', { name: 'Create an account in this tab' }).click();
     await page.getByText('This browser cannot save the account.').waitFor();
     const account = await page.getByLabel('From').inputValue();
     const declined = async (act: () => Promise<unknown>) => {

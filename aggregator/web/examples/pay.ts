@@ -20,7 +20,7 @@ const order = { from: account.address, to: payee, asset: asset.address, amount: 
 const payment = await wallet.prepare(url, file, account, order, name);
 console.log(`signed ${payment.tx_id}`);
 const progress = await wallet.submit(url, payment);
-console.log(`the aggregator says ${progress.stage}`);
+console.log(`the aggregator reports ${progress.stage}`);
 
 const qc = await wallet.fetchQC(url, network, payment.tx_id);
 const now = BigInt(Math.floor(Date.now() / 1000));

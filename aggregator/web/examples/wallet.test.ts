@@ -35,7 +35,7 @@ test('a plan that is not the order is not signed', async () => {
     await assert.rejects(wallet.sign(bad, order, w.file, account), /nothing was signed/, what);
   }
   const mallory = privateKeyToAccount(toHex(key('mallory')));
-  await assert.rejects(wallet.sign(plan(), order, w.file, mallory), /signature is of/);
+  await assert.rejects(wallet.sign(plan(), order, w.file, mallory), /signature is from/);
 });
 
 // An aggregator that answers what it is told to. Text is an event stream, which ends behind it.
@@ -86,7 +86,7 @@ test('what can never succeed is not sent again', async () => {
 test('a network is believed by its digest alone', async () => {
   answers = [[200, w.file], [200, w.file]];
   assert.equal((await wallet.network(url, w.network.digest)).network.chainId, 1337n);
-  await assert.rejects(wallet.network(url, `0x${'00'.repeat(32)}`), /this wallet of/);
+  await assert.rejects(wallet.network(url, `0x${'00'.repeat(32)}`), /this wallet expects/);
 });
 
 test('a QC is believed by its bytes alone', async () => {

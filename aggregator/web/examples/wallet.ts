@@ -21,7 +21,7 @@ export function isUnits(word: string | undefined): word is string {
 export async function network(url: string, digest: string): Promise<{ file: NetworkJSON; network: Network }> {
   const file = await request<NetworkJSON>(`${url}/api/v1/network`);
   const made = new Network(file); // computes the digest anew
-  if (made.digest !== digest) throw new Error(`the aggregator is of network ${made.digest}, this wallet of ${digest}`);
+  if (made.digest !== digest) throw new Error(`the aggregator serves network ${made.digest}, but this wallet expects ${digest}`);
   return { file, network: made };
 }
 

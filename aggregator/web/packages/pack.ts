@@ -15,7 +15,7 @@ const PACKAGES = [
     name: 'verifier', entries: ['index'], libraries: ['@noble/curves', '@noble/ed25519', '@noble/hashes', '@noble/secp256k1', 'smol-toml'],
     description: 'Verifies the quorum certificate of an Allegro payment, in Node and in browsers.',
   },
-  { name: 'wallet', entries: ['index', 'node'], libraries: [], description: 'Pays and is paid on an Allegro network, in Node and in browsers.' },
+  { name: 'wallet', entries: ['index', 'node'], libraries: [], description: 'Sends and receives payments on an Allegro network, in Node and in browsers.' },
 ];
 
 const web = dirname(import.meta.dirname);
@@ -69,7 +69,7 @@ try {
     const manifest = { name: `@allegro-p2p/${name}`, version, description, license: 'MIT', type: 'module', sideEffects: false, engines: { node: '>=20.19' }, exports, dependencies };
     writeFileSync(join(dir, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
     writeFileSync(join(dir, 'LICENSE'), read(web, '../../LICENSE'));
-    writeFileSync(join(dir, 'README.md'), `# ${manifest.name}\n\n${description}\n\nIt is on no registry: install its file. The manual is docs/integrators.md in Allegro's repository.\n`);
+    writeFileSync(join(dir, 'README.md'), `# ${manifest.name}\n\n${description}\n\nIt is not published to a registry: install it from its file. The tutorial is docs/tutorial-typescript.md in Allegro's repository.\n`);
     const file = execFileSync('npm', ['pack', '--offline', '--loglevel=error', '--pack-destination', resolve(out)], { cwd: dir, encoding: 'utf8' });
     console.log(resolve(out, file.trim()));
   }

@@ -36,14 +36,14 @@ export function readFrame(stream: Stream, limit: number, signal: AbortSignal): P
       if (want < 0 && have >= header) {
         const all = concat(...parts);
         const n = new DataView(all.buffer).getUint32(0);
-        if (n === 0 || n > limit) return fail(new Error(`frame of ${n} bytes: between 1 and ${limit} are possible`));
+        if (n === 0 || n > limit) return fail(new Error(`frame of ${n} bytes: the size must be between 1 and ${limit}`));
         want = header + n;
       }
-      if (want >= 0 && have > want) return fail(new Error('there are bytes behind the frame'));
+      if (want >= 0 && have > want) return fail(new Error('unexpected bytes after the frame'));
       if (have === want) done(() => resolve(concat(...parts).slice(header)));
     };
-    const onClose = (event: { error?: Error }) => fail(event.error ?? new Error('the stream ended before its frame'));
-    const onEnd = () => fail(new Error('the stream ended before its frame'));
+    const onClose = (event: { error?: Error }) => fail(event.error ?? new Error('the stream ended before the frame was complete'));
+    const onEnd = () => fail(new Error('the stream ended before the frame was complete'));
     const onAbort = () => fail(signal.reason);
     stream.addEventListener('message', onMessage);
     stream.addEventListener('close', onClose);

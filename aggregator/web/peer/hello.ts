@@ -67,7 +67,7 @@ export function decodeHelloResponse(data: Uint8Array, n: Network, asked: HelloQu
   if (plusOne === 0n || !c) return { role, version, parts, member: null };
   const signer = c.signer(plusOne - 1n);
   if (!c.verify(signer, helloDigest(c.id, asked.requester, asked.responder, asked.nonce), signature)) {
-    throw invalid(`the peer claims to be ${n.memberName(c, signer)} without that member's signature`);
+    throw invalid(`the peer claims to be ${n.memberName(c, signer)} without that validator's signature`);
   }
   return { role, version, parts, member: c.members[signer]!.key };
 }
@@ -82,7 +82,7 @@ export function differenceOf(n: Network, theirs: ReadonlyMap<string, Hex>): stri
   if (theirs.get(wholeFile) === n.digest || (shared.length > 0 && differ.length === 0)) return null;
   if (shared.length > 0) return `another network file: it differs in ${differ.join(', ')}`;
   const whole = theirs.get(wholeFile);
-  return `another network file: its digest is ${whole ? short(whole) : 'not told'}, ours ${short(n.digest)}`;
+  return `another network file: its digest is ${whole ? short(whole) : 'unknown'}, and ours is ${short(n.digest)}`;
 }
 
 function partsOf(n: Network): Item {
@@ -99,7 +99,7 @@ function readCommon(r: Reader) {
     return part;
   }));
   const committeeId = r.hex(32);
-  if (r.all(maxAddresses, (a) => a.bytes()).some((a) => a.length > maxAddress)) throw invalid('hello has too long an address');
+  if (r.all(maxAddresses, (a) => a.bytes()).some((a) => a.length > maxAddress)) throw invalid('hello has an address that is too long');
   return { role, version, parts, committeeId };
 }
 

@@ -60,7 +60,7 @@ export class Journal {
   /** add keeps a payment. It throws if there is no room, or the store takes nothing: then nothing may be sent. */
   add(p: Outgoing): void {
     const lines = this.lines();
-    if (lines.length >= maxOpen) throw new Error(`${lines.length} payments are on their way: wait until some are certified`);
+    if (lines.length >= maxOpen) throw new Error(`${lines.length} payments are pending: wait until some are certified`);
     this.write([...lines, toHex(encode([new Raw(p.tx.raw), p.parents.map((qc) => new Raw(qc.raw))]))]);
   }
 

@@ -9,7 +9,7 @@ export function encodePayload(value: Uint8Array, reached: number): Uint8Array {
 
 /** splitPayload returns the parts of a gossip message. The value has not been looked at. It throws a Refusal. */
 export function splitPayload(data: Uint8Array): { value: Uint8Array; reached: number } {
-  if (data.length > maxPayload) throw invalid(`message has ${data.length} bytes, at most ${maxPayload} are possible`);
+  if (data.length > maxPayload) throw invalid(`message has ${data.length} bytes, but the limit is ${maxPayload}`);
   const r = Reader.of(data, 'gossip message');
   const parts = { value: r.raw(), reached: Number(r.uint()) };
   r.further();

@@ -133,9 +133,9 @@ test('nothing is signed on top of what is refused, expired, void, doubled, or to
   };
   assert.equal(on(() => {})().seq, 1n);
   assert.throws(on((b, tx) => b.noteReject(tx.id, 0, { code: 'EQUIVOCATION', text: '', retryable: false })), /refused/);
-  assert.throws(on(() => {}, { validBefore: 1_000n }), /has expired, and no validator has said yet/);
+  assert.throws(on(() => {}, { validBefore: 1_000n }), /has expired, and no validator has confirmed yet/);
   assert.equal(on((b, tx) => b.noteStage(tx.id, 'FINALIZED'), { validBefore: 1_000n })().seq, 1n);
-  for (const stage of ['FAILED', 'CONFLICTED']) assert.throws(on((b, tx) => b.noteStage(tx.id, stage)), /something else used the slot/);
+  for (const stage of ['FAILED', 'CONFLICTED']) assert.throws(on((b, tx) => b.noteStage(tx.id, stage)), /another transaction used the slot/);
   assert.throws(on((b, tx) => b.noteStage(tx.id, 'EXPIRED')), /can pay again when its last payment expires at chain time 5000$/);
   assert.throws(on((b) => void b.addTx(w.tx('me', { amount: 2n }))), code('EQUIVOCATION'));
   assert.throws(on((b, tx) => {
@@ -157,7 +157,7 @@ test('an account that nobody tells of pays from its history: what is final count
     board.addQC(w.qc(tx));
     prev = tx.id;
   }
-  assert.throws(() => plan(board, 68n), /32 payments of the account are open/);
+  assert.throws(() => plan(board, 68n), /32 payments of the account are pending/);
   for (const r of board.lane(w.lane('me').id)) board.noteStage(r.tx.id, 'FINALIZED');
   const e = plan(board, 68n);
   assert.deepEqual([e.seq, e.prev, e.parents], [32n, prev, []]);
@@ -174,7 +174,7 @@ test('a lane restarts at its first slot that is not executed, once all that is o
   const next = () => plan(board, 8n, { confirmed: '9' });
   assert.throws(next, /can pay again when its last payment expires at chain time 1001$/);
   for (const signer of [0, 1]) board.addHead(w.head(signer, 11n, 1_002n));
-  assert.throws(next, /no validator has said yet that it was not executed/);
+  assert.throws(next, /no validator has confirmed yet that it was not executed/);
   board.noteStage(above.id, 'EXPIRED');
   const e = next();
   assert.deepEqual([e.seq, e.prev, e.restart], [1n, w.lane('me').restart(1n, 1_002n), 1_002n]);

@@ -55,7 +55,7 @@ export function planPayment(n: Network, board: Board, q: Request): Envelope {
   const slots = board.lane(q.lane.id);
   const { pending, restart } = standOf(slots, q, board.finalizedTime());
   const open = pending.filter((r) => !isFinal(r)).length;
-  if (open >= maxDepth) throw unavailable(`${open} payments of the account are open: wait until some are on the chain`);
+  if (open >= maxDepth) throw unavailable(`${open} payments of the account are pending: wait until some are on the chain`);
   const last = pending.at(-1) ?? null;
   const below = last ?? (nonce === 0n || restart !== null ? null : executedAt(slots, nonce - 1n));
   const least = leastExpiry(n, q);
@@ -142,7 +142,7 @@ function standOf(slots: Record[], { known, committee }: Payer, chainTime: bigint
     const certified = here.filter((r) => r.qc || isFinal(r));
     const at = certified.length > 0 ? certified : here;
     if (at.length === 0) {
-      if (above.some((r) => r.tx.envelope.seq > seq)) throw unavailable(`the account's payment at slot ${seq} is not known here, though a later one is: ask a validator again, or pay with allegro pay`);
+      if (above.some((r) => r.tx.envelope.seq > seq)) throw unavailable(`the account's payment at slot ${seq} is unknown to this tab, although a later one is known: try again, or pay with allegro pay`);
       return { pending, restart: null };
     }
     if (at.length > 1) throw new Refusal('EQUIVOCATION', `the account signed ${at.length} payments for slot ${seq}: it cannot pay until that is settled`);
@@ -155,11 +155,11 @@ function standOf(slots: Record[], { known, committee }: Payer, chainTime: bigint
 /** restartOf returns the time of the restart that voids a lane's open payments, of which one is dead. */
 function restartOf(open: Record[], chainTime: bigint): bigint {
   const other = open.find((r) => displaced.includes(r.hint));
-  if (other) throw unavailable(`something else used the slot of payment ${other.tx.id} on the chain, which this tab cannot read: reload the page, or pay with allegro pay`);
+  if (other) throw unavailable(`another transaction used the slot of payment ${other.tx.id}, and this tab cannot read the chain: reload the page, or pay with allegro pay`);
   const last = open.reduce((latest, r) => (r.tx.envelope.validBefore > latest ? r.tx.envelope.validBefore : latest), 0n);
   if (last > chainTime) throw unavailable('a payment expired without being executed: the account can pay again when its last payment expires at {until}', last);
   const untold = open.find((r) => !unused.includes(r.hint));
-  if (untold) throw unavailable(`payment ${untold.tx.id} has expired, and no validator has said yet that it was not executed: wait for the next block`);
+  if (untold) throw unavailable(`payment ${untold.tx.id} has expired, and no validator has confirmed yet that it was not executed: wait for the next block`);
   return chainTime;
 }
 
@@ -167,7 +167,7 @@ function restartOf(open: Record[], chainTime: bigint): bigint {
 function executedAt(slots: Record[], seq: bigint): Record {
   const here = slots.filter((r) => r.tx.envelope.seq === seq);
   const at = here.find(isFinal) ?? here.find((r) => r.qc);
-  if (!at) throw unavailable(`the account's last payment, at slot ${seq}, is not known here: ask a validator again, or pay with allegro pay`);
+  if (!at) throw unavailable(`the account's last payment, at slot ${seq}, is unknown to this tab: try again, or pay with allegro pay`);
   return at;
 }
 

@@ -110,5 +110,5 @@ test('the journal survives a reload, is verified when it is read, and is bounded
   assert.equal(store.kept.get(name), toHex(strange), 'its committee may have followed one that is known');
   const full = new Journal(w.network, memory());
   for (let i = 0; i < 64; i++) full.add({ tx, parents: [] });
-  assert.throws(() => full.add({ tx, parents: [] }), /64 payments are on their way/);
+  assert.throws(() => full.add({ tx, parents: [] }), /64 payments are pending/);
 });

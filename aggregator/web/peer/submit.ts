@@ -23,7 +23,7 @@ export interface Outgoing {
 
 /** encodePayments is a tx message. QCs that leave no room for the payment stay behind: whoever lacks them asks for them. */
 export function encodePayments(items: readonly Outgoing[]): Uint8Array {
-  if (items.length === 0 || items.length > maxPayments) throw new Error(`${items.length} payments: between 1 and ${maxPayments} fit into a message`);
+  if (items.length === 0 || items.length > maxPayments) throw new Error(`${items.length} payments: a message must have between 1 and ${maxPayments}`);
   const message = (parents: boolean) => encode(items.map((i) => [new Raw(i.tx.raw), parents ? i.parents.map((qc) => new Raw(qc.raw)) : []]));
   const whole = message(true);
   return whole.length <= maxMessageSize ? whole : message(false);
@@ -41,8 +41,8 @@ export function decodeSubmitResults(data: Uint8Array, n: Network, items: readonl
     const certificates = item.all(1, (c) => c.raw());
     const rejects = item.all(1, readReject);
     item.further();
-    if (certificates.length + rejects.length !== 1) throw invalid('submit response has not exactly one of certificate and refusal');
-    if (id !== tx.id && (certificates.length === 1 || id !== zeros)) throw invalid(`submit response is of payment ${id}`);
+    if (certificates.length + rejects.length !== 1) throw invalid('submit response must have either a certificate or a refusal');
+    if (id !== tx.id && (certificates.length === 1 || id !== zeros)) throw invalid(`submit response is for payment ${id}`);
     const raw = certificates[0];
     return raw ? { certificate: n.parseCertificate(tx, raw), reject: null } : { certificate: null, reject: rejects[0]! };
   });

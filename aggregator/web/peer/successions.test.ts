@@ -120,5 +120,5 @@ test('a committee of a vault is followed by one of the same vault', () => {
   const next = w.network.succeed(w.succession(2_000n));
   assert.deepEqual([next.vault, next.laneKind, w.network.committeeOf(next.id)], [vault, 2, next]);
   const again = new World(2, vault);
-  assert.throws(() => again.network.succeed(again.succession(2_000n, `0x${'12'.repeat(20)}`)), /INVALID_FORMAT: .*in vault 0x1212/);
+  assert.throws(() => again.network.succeed(again.succession(2_000n, `0x${'12'.repeat(20)}`)), /INVALID_FORMAT: .*its vault is 0x1212/);
 });

@@ -62,10 +62,10 @@ export function decodeSyncRequest(data: Uint8Array): SyncRequest {
     kind === 'ids' ? { kind, ids } : kind === 'lane' ? { kind, lane, fromSeq, limit } : kind === 'account' ? { kind, account, cursor, limit }
       : kind === 'since' ? { kind, cursor, limit, wait } : kind === 'digests' ? { kind } : kind === 'bucket' ? { kind, bucket, cursor, limit }
         : kind === 'names' ? { kind, accounts, cursor, limit } : kind === 'bucketNames' ? { kind, buckets, cursor, limit } : undefined;
-  if (!q || cursor.length > maxCursor || wait > maxSyncWait) throw invalid('sync request of an unknown kind or with too large a field');
+  if (!q || cursor.length > maxCursor || wait > maxSyncWait) throw invalid('sync request has an unknown kind or an oversized field');
   const most = kind === 'names' || kind === 'bucketNames' ? maxSyncNames : maxSyncItems;
-  if (kind === 'ids' ? ids.length === 0 : kind !== 'digests' && (limit < 1 || limit > most)) throw invalid('sync request asks for no or too many items');
-  if (kind === 'bucketNames' && (buckets.length === 0 || buckets.some((b, i) => i > 0 && buckets[i - 1]! >= b))) throw invalid('sync request has buckets that do not ascend');
+  if (kind === 'ids' ? ids.length === 0 : kind !== 'digests' && (limit < 1 || limit > most)) throw invalid('sync request asks for zero or too many items');
+  if (kind === 'bucketNames' && (buckets.length === 0 || buckets.some((b, i) => i > 0 && buckets[i - 1]! >= b))) throw invalid('sync request has buckets that are not in ascending order');
   // One form of each request: what was read and not used must be zero.
   const given = encode([BigInt(kinds.indexOf(q.kind) + 1), ids, lane, fromSeq, account, cursor, BigInt(limit), BigInt(wait), BigInt(bucket), accounts, buckets]);
   if (!equal(encodeSyncRequest(q), given)) throw invalid('sync request has a field that its kind does not use');
@@ -127,7 +127,7 @@ export async function decodeSyncResponse(data: Uint8Array, q: ItemsRequest, { ne
   r.all(0, (digest) => digest.bytes(32));
   const names = r.bytes();
   r.further();
-  if (next.length > maxCursor || names.length > 0) throw invalid('sync response does not fit its request');
+  if (next.length > maxCursor || names.length > 0) throw invalid('sync response does not match its request');
   const out: SyncResponse = { items: [], next, more, dropped: 0 };
   const take = <T>(parse: () => T): T[] => {
     try {

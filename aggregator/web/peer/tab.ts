@@ -217,7 +217,7 @@ export class Tab implements TabPeer {
     const nonce = crypto.getRandomValues(new Uint8Array(32));
     const call = { protocol: helloProtocol, payload: encodeHelloRequest(this.network, this.committee(), nonce), responseLimit: maxHello, timeout: helloTimeout };
     const answer = await request(c, call, this.life.signal).catch((error: unknown) => {
-      if (error instanceof Error && error.name === 'UnsupportedProtocolError') throw new Error(`it does not speak ${helloProtocol}: upgrade it`);
+      if (error instanceof Error && error.name === 'UnsupportedProtocolError') throw new Error(`it does not support ${helloProtocol}: upgrade it`);
       throw error;
     });
     const greeting = decodeHelloResponse(answer, this.network, {
@@ -296,6 +296,6 @@ export class Tab implements TabPeer {
 
 function address(text: string): Hex {
   const lower = text.toLowerCase();
-  if (!isHex(lower, 20)) throw new Refusal('INVALID_FORMAT', `${text} is not an address: want 0x and 40 hex digits`);
+  if (!isHex(lower, 20)) throw new Refusal('INVALID_FORMAT', `${text} is not an address: expected 0x and 40 hex digits`);
   return lower;
 }

@@ -56,7 +56,7 @@ test('a frame arrives in any pieces, and nothing else is one', async () => {
     for (const p of pieces) s.receive(...p);
     assert.deepEqual(await frame, Uint8Array.of(7, 8));
   }
-  for (const [bytes, why] of [[[0, 0, 0, 0], /frame of 0 bytes/], [[0, 0, 0, 3], /frame of 3 bytes/], [[255, 255, 255, 255], /frame of 4294967295/], [[0, 0, 0, 1, 7, 8], /behind the frame/]] as const) {
+  for (const [bytes, why] of [[[0, 0, 0, 0], /frame of 0 bytes/], [[0, 0, 0, 3], /frame of 3 bytes/], [[255, 255, 255, 255], /frame of 4294967295/], [[0, 0, 0, 1, 7, 8], /after the frame/]] as const) {
     const s = new FakeStream();
     const frame = readFrame(s.stream, 2, life);
     s.receive(...bytes);
@@ -67,7 +67,7 @@ test('a frame arrives in any pieces, and nothing else is one', async () => {
     const frame = readFrame(s.stream, 2, life);
     s.receive(0, 0, 0, 2, 7);
     s.dispatchEvent(new Event(end));
-    await assert.rejects(frame, /ended before its frame/);
+    await assert.rejects(frame, /ended before the frame was complete/);
   }
   const stop = new AbortController();
   const frame = readFrame(new FakeStream().stream, 2, stop.signal);

@@ -69,10 +69,10 @@ function SearchField() {
 function obstacle() {
   const peer = tab.value?.state === 'ready';
   if (link.value === 'cut') {
-    return <Notice tone="open" title="Cut off from the aggregator."><p>{peer ? 'What you see comes straight from the validators. ' : 'Nothing new is coming in. '}<button type="button" class="quiet" onClick={() => { cut.value = false; }}>Reconnect</button></p></Notice>;
+    return <Notice tone="open" title="Disconnected from the aggregator."><p>{peer ? 'What you see comes straight from the validators. ' : 'Nothing new is coming in. '}<button type="button" class="quiet" onClick={() => { cut.value = false; }}>Reconnect</button></p></Notice>;
   }
   if (link.value === 'lost') {
-    return <Notice tone={peer ? 'open' : 'bad'} title="The aggregator does not answer."><p>{loadProblem.value} This page keeps trying. {peer ? 'Meanwhile it gets blocks and votes straight from the validators.' : network.value && 'What you see may be out of date.'}</p></Notice>;
+    return <Notice tone={peer ? 'open' : 'bad'} title="The aggregator is not responding."><p>{loadProblem.value} This page keeps trying. {peer ? 'Meanwhile it gets blocks and votes straight from the validators.' : network.value && 'What you see may be out of date.'}</p></Notice>;
   }
   if (!reset.value) return null;
   return <Notice title="This page missed some updates."><p>It has caught up. <button type="button" class="quiet" onClick={() => { reset.value = false; }}>Dismiss</button></p></Notice>;

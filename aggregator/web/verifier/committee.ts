@@ -79,17 +79,17 @@ export class Committee {
     if (chainId === 0n) throw new Error('committee: chain id is 0');
     if (start >= end) throw new Error(`committee: start ${start} is not before end ${end}`);
     if (members.length === 0 || members.length > maxMembers) {
-      throw new Error(`committee: ${members.length} members: between 1 and ${maxMembers} are possible`);
+      throw new Error(`committee: ${members.length} members: there must be between 1 and ${maxMembers}`);
     }
     members.forEach((m, i) => {
-      if (m.weight < 1n || m.weight > maxWeight) throw new Error(`committee: member ${i} weighs ${m.weight}: between 1 and 2^32 are possible`);
-      if (i > 0 && members[i - 1]!.key >= m.key) throw new Error(`committee: member ${i} is not above its predecessor by key`);
-      if (laneKind !== 2 && (m.nodeKey === zeros) !== (laneKind === 0)) throw new Error(`committee: member ${i}: a node key belongs to a sub-block lane, and only there`);
+      if (m.weight < 1n || m.weight > maxWeight) throw new Error(`committee: member ${i} has weight ${m.weight}: it must be between 1 and 2^32`);
+      if (i > 0 && members[i - 1]!.key >= m.key) throw new Error(`committee: member ${i} is not in ascending order of keys`);
+      if (laneKind !== 2 && (m.nodeKey === zeros) !== (laneKind === 0)) throw new Error(`committee: member ${i}: a node key is required with sub-block lanes and not allowed otherwise`);
     });
-    if ((vault !== null) !== (laneKind === 2)) throw new Error('committee: a vault belongs to lane kind 2, and only there');
+    if ((vault !== null) !== (laneKind === 2)) throw new Error('committee: a vault is required with lane kind 2 and not allowed otherwise');
     if (vault !== null) checkVault(vault, members);
     if (gas.limit < usualGas.limit || gas.limit > maxGas || gas.tip > maxU128 || (laneKind !== 0 && namedGas(gas).length > 0)) {
-      throw new Error(`committee: payments with a gas limit of ${gas.limit} and a tip of ${gas.tip} are not possible`);
+      throw new Error(`committee: a gas limit of ${gas.limit} with a tip of ${gas.tip} is not allowed`);
     }
     if ((vault === null) !== (vaultVersion === 0)) throw new Error('committee: only a vault has a vault version');
     const charges = highestFee(fees) > 0n;

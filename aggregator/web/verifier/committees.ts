@@ -40,15 +40,15 @@ export class Committees {
     this.chainId = u64(file.chain.id, 'chain.id');
     const { lane, vault } = file.chain;
     const laneKind = Object.hasOwn(laneKinds, lane) ? laneKinds[lane]! : null;
-    if (laneKind === null) throw new Error(`chain.lane is ${lane}: want ${Object.keys(laneKinds).join(', ')}`);
-    if ((laneKind === 2) !== (vault !== undefined)) throw new Error('chain.vault belongs to lane vault, and only there');
+    if (laneKind === null) throw new Error(`chain.lane is ${lane}: use one of ${Object.keys(laneKinds).join(', ')}`);
+    if ((laneKind === 2) !== (vault !== undefined)) throw new Error('chain.vault is required with lane vault and not allowed otherwise');
     this.vault = vault === undefined ? null : address(vault, 'chain.vault');
     const version = u64(file.chain.vault_version ?? 0, 'chain.vault_version');
     if (version !== 0n && (version !== 2n || vault === undefined)) throw new Error(`chain.vault_version is ${version}: it must be 2 or left out, and requires lane vault`);
     this.vaultVersion = vault === undefined ? 0 : version === 2n ? 2 : 1;
     this.committees = file.committee.map((c) => this.committee(curves, c, laneKind));
     if (this.committees.length === 0) throw new Error('the network file lists no committee');
-    if (this.vault !== null && this.committees.length > 1) throw new Error('the network file of a vault lists its first committee alone: later ones follow by successions');
+    if (this.vault !== null && this.committees.length > 1) throw new Error('the network file of a vault must list only its first committee: successions add the later ones');
     this.committees.forEach((c, i) => {
       const before = this.committees[i - 1];
       if (before && (c.epoch <= before.epoch || c.start < before.end)) {

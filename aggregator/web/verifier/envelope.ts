@@ -58,14 +58,14 @@ export function readEnvelope(outer: Reader): Envelope {
   };
   if (!r.more) return e;
   const payout = r.uint();
-  if (payout > 1n || (payout === 0n && !r.more)) throw invalid('payout is 1 or left out, or 0 before a fee');
+  if (payout > 1n || (payout === 0n && !r.more)) throw invalid('payout must be 1 or omitted, or 0 if a fee follows');
   const fee = r.more ? r.uint(32) : null;
   if (fee === 0n) throw invalid('a fee of 0 must be left out');
   r.end();
   return { ...e, ...(payout === 1n && { payout: true }), ...(fee !== null && { fee }) };
 }
 
-const noVault = 'the money is in no vault that it could leave';
+const noVault = 'a payout requires a vault';
 const noFee = 'the payment has a fee, but its committee takes none';
 
 /** txIdOf is the only identity of a payment. Its committee may be left out if the money is in no vault. */
@@ -101,14 +101,14 @@ const virtualInfix = 'fd'.repeat(10);
 
 /** checkEnvelope applies the rules of form that hold on every network. It throws a Refusal. */
 export function checkEnvelope(e: Envelope, c: Committee): void {
-  if (e.chainId !== c.chainId) throw new Refusal('WRONG_CHAIN', `payment is for chain ${e.chainId}, this network settles on chain ${c.chainId}`);
+  if (e.chainId !== c.chainId) throw new Refusal('WRONG_CHAIN', `payment is for chain ${e.chainId}, but this network settles on chain ${c.chainId}`);
   if (e.seq === maxU64) throw invalid(`seq ${e.seq} is above the highest nonce`);
   if (e.amount === 0n) throw invalid('amount is 0');
   if (e.amount > maxU128) throw invalid('amount has more than 16 bytes');
   if (debitOf(e) > maxU128) throw invalid('amount plus fee has more than 16 bytes');
   if (e.fee && c.vaultVersion !== 2 && highestFee(c.fees) === 0n) throw invalid(noFee);
   if (e.maxFee > maxU128) throw invalid('max_fee has more than 16 bytes');
-  if (c.vault !== null && e.maxFee !== 0n) throw invalid(`max_fee is ${e.maxFee}: who settles payments in a vault names the fee`);
+  if (c.vault !== null && e.maxFee !== 0n) throw invalid(`max_fee is ${e.maxFee}: it must be 0 in a vault, where the submitter sets the gas price`);
   if (e.recipient === c.vault) throw invalid(`recipient ${e.recipient} is the vault`);
   if (c.vault === null && e.payout) throw invalid(noVault);
   if (e.validBefore === 0n) throw invalid('valid_before is 0: a payment needs an expiry');
@@ -118,6 +118,6 @@ export function checkEnvelope(e: Envelope, c: Committee): void {
   if (e.recipient.slice(10, 30) === virtualInfix) throw invalid(`recipient ${e.recipient} is a virtual address, which credits another account`);
   if (e.parents.length > maxParents) throw invalid(`${e.parents.length} parents: at most ${maxParents} can be cited`);
   for (let i = 1; i < e.parents.length; i++) {
-    if (e.parents[i - 1]! >= e.parents[i]!) throw invalid(`parents do not ascend strictly at ${i}`);
+    if (e.parents[i - 1]! >= e.parents[i]!) throw invalid(`parents are not in strictly ascending order at ${i}`);
   }
 }

@@ -23,7 +23,7 @@ export interface EvidenceParsers {
 
 /** parseEvidence decodes and verifies. It throws a Refusal. */
 export function parseEvidence(raw: Uint8Array, parse: EvidenceParsers): Evidence {
-  if (raw.length > maxMessageSize) throw invalid(`evidence has ${raw.length} bytes, at most ${maxMessageSize} are possible`);
+  if (raw.length > maxMessageSize) throw invalid(`evidence has ${raw.length} bytes, but the limit is ${maxMessageSize}`);
   const r = Reader.of(raw, 'evidence');
   const kind = r.uint();
   const rawA = r.raw();
@@ -34,7 +34,7 @@ export function parseEvidence(raw: Uint8Array, parse: EvidenceParsers): Evidence
     const b = parse.tx(rawB);
     checkSlot(a, b);
     if (a.envelope.restart > b.envelope.restart || b.envelope.restart >= a.envelope.validBefore) {
-      throw invalid('evidence: a lawful restart lies between the two payments');
+      throw invalid('evidence: a valid lane restart separates the two payments');
     }
     return { a, b, signer: null, key: offence(kind, 0, a) };
   }
@@ -42,12 +42,12 @@ export function parseEvidence(raw: Uint8Array, parse: EvidenceParsers): Evidence
   const [a, voteA] = parseVote(rawA, parse);
   const [b, voteB] = parseVote(rawB, parse);
   checkSlot(a, b);
-  if (a.envelope.restart !== b.envelope.restart) throw invalid('evidence: votes in two generations are lawful');
-  if (voteA.signer !== voteB.signer) throw invalid('evidence: the votes are of two members');
+  if (a.envelope.restart !== b.envelope.restart) throw invalid('evidence: votes in different generations do not conflict');
+  if (voteA.signer !== voteB.signer) throw invalid('evidence: the votes are from different validators');
   if (voteA.committee.id !== a.envelope.committeeId || voteB.committee.id !== a.envelope.committeeId) {
-    throw invalid('evidence: votes and payments are of different committees');
+    throw invalid('evidence: votes and payments belong to different committees');
   }
-  if (!voteA.ids.includes(a.id) || !voteB.ids.includes(b.id)) throw invalid('evidence: a vote does not name its payment');
+  if (!voteA.ids.includes(a.id) || !voteB.ids.includes(b.id)) throw invalid('evidence: a vote is not for its payment');
   return { a, b, signer: voteA.signer, key: offence(kind, voteA.signer, a) };
 }
 
@@ -61,7 +61,7 @@ function parseVote(raw: Uint8Array, parse: EvidenceParsers): [Tx, Batch] {
 
 function checkSlot(a: Tx, b: Tx): void {
   if (a.id === b.id || a.lane !== b.lane || a.envelope.seq !== b.envelope.seq || a.envelope.committeeId !== b.envelope.committeeId) {
-    throw invalid('evidence: want two different payments of one slot and committee');
+    throw invalid('evidence: expected two different payments for one slot and committee');
   }
 }
 

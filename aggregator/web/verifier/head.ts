@@ -36,11 +36,11 @@ export function parseHead(raw: Uint8Array, committeeOf: (id: Hex) => Committee):
   r.end();
   const committee = committeeOf(committeeId);
   const head: Head = { committee, signer: committee.signer(index), ...view };
-  if (chainId !== committee.chainId) throw new Refusal('WRONG_CHAIN', `head is of chain ${chainId}, this network settles on chain ${committee.chainId}`);
+  if (chainId !== committee.chainId) throw new Refusal('WRONG_CHAIN', `head is for chain ${chainId}, but this network settles on chain ${committee.chainId}`);
   if (head.finalizedHeight > head.height) {
-    throw invalid(`head of member ${head.signer}: finalized height ${head.finalizedHeight} is above height ${head.height}`);
+    throw invalid(`head of validator ${head.signer}: finalized height ${head.finalizedHeight} is above height ${head.height}`);
   }
-  if (!committee.verify(head.signer, headDigest(head), signature)) throw invalid(`head of member ${head.signer}: signature does not verify`);
+  if (!committee.verify(head.signer, headDigest(head), signature)) throw invalid(`head of validator ${head.signer}: signature does not verify`);
   return head;
 }
 

@@ -35,7 +35,7 @@ export interface NetworkJSON {
 function whole(value: Whole, most: bigint, name: string): bigint {
   const n = typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? BigInt(value)
     : typeof value === 'string' && /^(0|[1-9][0-9]{0,38})$/.test(value) ? BigInt(value) : -1n;
-  if (n < 0n || n > most) throw new Error(`network file: ${name} is ${String(value)}: want a whole number of at most ${most}`);
+  if (n < 0n || n > most) throw new Error(`network file: ${name} is ${String(value)}: expected a whole number of at most ${most}`);
   return n;
 }
 
@@ -49,12 +49,12 @@ export function u128(value: Whole, name: string): bigint {
 
 export function address(text: string, name: string): Hex {
   const lower = String(text).toLowerCase();
-  if (!isHex(lower, 20)) throw new Error(`network file: ${name} is ${text}: want 0x and 40 hex digits`);
+  if (!isHex(lower, 20)) throw new Error(`network file: ${name} is ${text}: expected 0x and 40 hex digits`);
   return lower;
 }
 
 export function key32(text: string, name: string): Hex {
   const lower = String(text).toLowerCase();
-  if (!isHex(lower, 32)) throw new Error(`network file: ${name} is ${text}: want 0x and 64 hex digits`);
+  if (!isHex(lower, 32)) throw new Error(`network file: ${name} is ${text}: expected 0x and 64 hex digits`);
   return lower;
 }

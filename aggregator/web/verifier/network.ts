@@ -62,7 +62,7 @@ export class Network extends Committees {
     this.maxLife = u64(file.limits.max_life_seconds, 'limits.max_life_seconds');
     this.defaultLife = u64(file.limits.default_life_seconds, 'limits.default_life_seconds');
     if (this.minSettle === 0n || this.defaultLife < this.minSettle || this.maxLife < this.defaultLife) {
-      throw new Error('limits: want 1 <= min_settle <= default_life <= max_life');
+      throw new Error('limits: expected 1 <= min_settle <= default_life <= max_life');
     }
     this.assets = file.asset.map((a) => ({
       symbol: a.symbol, address: address(a.address, 'asset.address'), decimals: Number(u64(a.decimals, 'asset.decimals')),
@@ -79,7 +79,7 @@ export class Network extends Committees {
       part('fees', agreed.fees), part('limits', agreed.limits), part('network', agreed.network),
     ]);
     if (file.digest !== undefined && file.digest !== this.digest) {
-      throw new Error(`the network file's digest is ${this.digest}, its sender says ${file.digest}`);
+      throw new Error(`the network file's digest is ${this.digest}, but its digest field is ${file.digest}`);
     }
   }
 
@@ -158,7 +158,7 @@ export class Network extends Committees {
   private checkPolicy(e: Envelope): void {
     const a = this.assets.find((asset) => asset.address === e.asset);
     if (!a) throw new Refusal('NOT_PAYMENT_TX', `asset ${e.asset} is not listed in the network file`);
-    if (e.amount < a.minAmount) throw new Refusal('NOT_PAYMENT_TX', `amount ${e.amount} is below the network's least amount ${a.minAmount}`);
+    if (e.amount < a.minAmount) throw new Refusal('NOT_PAYMENT_TX', `amount ${e.amount} is below the network's minimum amount ${a.minAmount}`);
     if (this.sponsors.has(e.sender)) throw new Refusal('NOT_PAYMENT_TX', `sender ${e.sender} is a sponsor's account, which cannot pay through the network`);
     if (!this.maxFees.includes(e.maxFee)) throw new Refusal('NOT_PAYMENT_TX', `max_fee ${e.maxFee} is not one the network file allows`);
   }
@@ -166,12 +166,12 @@ export class Network extends Committees {
 
 /** splitPayments splits a tx message into its 1 to 64 items, which are not verified. It throws a Refusal. */
 export function splitPayments(data: Uint8Array): Uint8Array[] {
-  if (data.length > maxMessageSize) throw invalid(`message has ${data.length} bytes, at most ${maxMessageSize} are possible`);
+  if (data.length > maxMessageSize) throw invalid(`message has ${data.length} bytes, but the limit is ${maxMessageSize}`);
   const items: Uint8Array[] = [];
   const r = Reader.of(data, 'tx message');
   while (r.more) items.push(r.raw());
   if (items.length === 0 || items.length > maxPayments) {
-    throw invalid(`${items.length} payments in a message: between 1 and ${maxPayments} are possible`);
+    throw invalid(`${items.length} payments in a message: there must be between 1 and ${maxPayments}`);
   }
   return items;
 }

@@ -28,7 +28,7 @@ export class QC {
 
   /** parse decodes and verifies everything. committeeOf returns the committee of an id or throws. It throws a Refusal. */
   static parse(raw: Uint8Array, committeeOf: (id: Hex) => Committee): QC {
-    if (raw.length > maxQCSize) throw invalid(`QC has ${raw.length} bytes, at most ${maxQCSize} are possible`);
+    if (raw.length > maxQCSize) throw invalid(`QC has ${raw.length} bytes, but the limit is ${maxQCSize}`);
     const r = Reader.of(raw, 'QC');
     const committeeId = r.hex(32);
     const rawTx = r.raw();
@@ -40,21 +40,21 @@ export class QC {
       return c;
     }, () => {});
     if (rawCertificates.length > c.members.length) {
-      throw invalid(`QC has ${rawCertificates.length} certificates of ${c.members.length} members`);
+      throw invalid(`QC has ${rawCertificates.length} certificates, but the committee has ${c.members.length} members`);
     }
     const certificates = rawCertificates.map((p) => Certificate.parse(c, tx.id, p));
     for (let i = 1; i < certificates.length; i++) {
-      if (certificates[i]!.signer <= certificates[i - 1]!.signer) throw invalid(`QC: certificates do not ascend strictly by signer at ${i}`);
+      if (certificates[i]!.signer <= certificates[i - 1]!.signer) throw invalid(`QC: certificates are not in strictly ascending signer order at ${i}`);
     }
     const qc = new QC(c, tx, certificates, raw);
-    if (qc.weight < c.quorum) throw invalid(`QC weighs ${qc.weight} of ${c.total}, the quorum is ${c.quorum}`);
+    if (qc.weight < c.quorum) throw invalid(`QC has weight ${qc.weight} of ${c.total}, but the quorum is ${c.quorum}`);
     return qc;
   }
 
   /** parseFor is {@link QC.parse} with a committee alone: no chain, no network file and no peer is asked. */
   static parseFor(c: Committee, raw: Uint8Array): QC {
     return QC.parse(raw, (id) => {
-      if (id !== c.id) throw new Refusal('WRONG_COMMITTEE', `QC is of committee ${short(id)}, not of ${short(c.id)}`);
+      if (id !== c.id) throw new Refusal('WRONG_COMMITTEE', `QC is from committee ${short(id)}, not from ${short(c.id)}`);
       return c;
     });
   }

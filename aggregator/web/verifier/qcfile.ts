@@ -44,21 +44,21 @@ export function parseQCFile(text: string, parse: (raw: Uint8Array) => QC): QC {
   } catch {
     throw invalid(`QC file is not JSON of schema ${schema}`);
   }
-  if (file?.schema !== schema) throw invalid(`QC file has schema ${JSON.stringify(file?.schema)}, want "${schema}"`);
+  if (file?.schema !== schema) throw invalid(`QC file has schema ${JSON.stringify(file?.schema)}, expected "${schema}"`);
   if (!isHex(file.qc)) throw invalid('QC file: qc is not lower-case 0x-hex');
   const qc = parse(fromHex(file.qc));
   const want = fileOf(qc);
-  const fault = difference('', file, want) ?? (keysIn(json) === keysIn(JSON.stringify(want)) ? null : 'a key stands there twice');
-  if (fault !== null) throw invalid(`QC file does not say what the bytes say: ${fault}`);
+  const fault = difference('', file, want) ?? (keysIn(json) === keysIn(JSON.stringify(want)) ? null : 'a key appears twice');
+  if (fault !== null) throw invalid(`QC file does not match its encoded QC: ${fault}`);
   return qc;
 }
 
 /** difference returns the first one between a value, which stands at a place of the file, and what it must be; null if there is none. */
 function difference(at: string, has: unknown, want: unknown): string | null {
-  if (typeof want !== 'object' || want === null) return has === want ? null : `${at} is ${JSON.stringify(has)}, the bytes say ${JSON.stringify(want)}`;
+  if (typeof want !== 'object' || want === null) return has === want ? null : `${at} is ${JSON.stringify(has)}, but the QC has ${JSON.stringify(want)}`;
   if (typeof has !== 'object' || has === null || Array.isArray(has) !== Array.isArray(want)) return `${at} is ${JSON.stringify(has)}, not ${Array.isArray(want) ? 'a list' : 'an object'}`;
   const below = (key: string) => (at === '' ? key : `${at}.${key}`);
-  for (const key of Object.keys(has)) if (!Object.hasOwn(want, key)) return `${below(key)} is not in what the bytes say`;
+  for (const key of Object.keys(has)) if (!Object.hasOwn(want, key)) return `${below(key)} is not in the encoded QC`;
   for (const [key, value] of Object.entries(want)) {
     if (!Object.hasOwn(has, key)) return `${below(key)} is missing`;
     const fault = difference(below(key), (has as Record<string, unknown>)[key], value);

@@ -123,7 +123,7 @@ test('network: the golden digest, and what is no network', () => {
     [spoil((f) => { f.digest = `0x${'00'.repeat(32)}`; }), /digest/], [spoil((f) => { f.committee = []; }), /no committee/],
     [spoil((f) => { f.asset = []; }), /no asset/], [spoil((f) => { f.chain.id = -1; }), /chain.id/], [spoil((f) => { f.chain.id = '01'; }), /chain.id/],
     [spoil((f) => { f.committee[0]!.member[0]!.key = '0x12'; }), /member.key/], [spoil((f) => { f.committee[0]!.member[0]!.weight = 0; }), /weighs 0/],
-    [spoil((f) => { f.committee[0]!.member.push(f.committee[0]!.member[0]!); }), /not above its predecessor/], [spoil((f) => { f.committee.reverse(); }), /must come after/],
+    [spoil((f) => { f.committee[0]!.member.push(f.committee[0]!.member[0]!); }), /not in ascending order of keys/], [spoil((f) => { f.committee.reverse(); }), /must come after/],
     [spoil((f) => { f.chain.lane = 'x'; }), /chain.lane/], [spoil((f) => { f.limits.min_settle_seconds = 0; }), /min_settle/],
   ] as const) {
     assert.throws(wrong, text);
@@ -141,8 +141,8 @@ test('network: one whose money is in a vault has the digest that Go computes', (
   const chain = (change: Partial<NetworkJSON['chain']>) => new Network({ ...rest, chain: { ...rest.chain, ...change } });
   assert.notEqual(chain({ vault: `0x${'12'.repeat(20)}` }).digest, want);
   const { vault: _, ...none } = rest.chain;
-  assert.throws(() => new Network({ ...rest, chain: none }), /chain.vault belongs to lane vault/);
-  assert.throws(() => chain({ lane: 'payment' }), /chain.vault belongs to lane vault/);
+  assert.throws(() => new Network({ ...rest, chain: none }), /chain.vault is required with lane vault/);
+  assert.throws(() => chain({ lane: 'payment' }), /chain.vault is required with lane vault/);
   assert.throws(() => chain({ vault: '0x12' }), /chain.vault is 0x12/);
 });
 

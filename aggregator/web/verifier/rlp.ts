@@ -69,7 +69,7 @@ export class Reader {
 
   /** end throws if items are left. */
   end(): void {
-    if (this.more) throw this.fault('has something behind its last field');
+    if (this.more) throw this.fault('has data after its last field');
   }
 
   /** further passes over items that a later version has added behind the last one that this one knows. */
@@ -80,8 +80,8 @@ export class Reader {
   /** bytes takes a byte string, of an exact size if one is given. */
   bytes(size?: number): Uint8Array {
     const { list, content } = this.next();
-    if (list) throw this.fault('has a list where bytes belong');
-    if (size !== undefined && content.length !== size) throw this.fault(`has ${content.length} bytes where ${size} belong`);
+    if (list) throw this.fault('has a list instead of bytes');
+    if (size !== undefined && content.length !== size) throw this.fault(`has ${content.length} bytes instead of ${size}`);
     return content;
   }
 
@@ -93,7 +93,7 @@ export class Reader {
   /** uint takes an integer of at most so many bytes. */
   uint(size = 8): bigint {
     const b = this.bytes();
-    if (b.length > size) throw this.fault(`has an integer of ${b.length} bytes, at most ${size} are possible`);
+    if (b.length > size) throw this.fault(`has an integer of ${b.length} bytes, but the limit is ${size}`);
     if (b[0] === 0) throw this.fault('has an integer with leading zeros');
     return toBigInt(b);
   }
@@ -101,14 +101,14 @@ export class Reader {
   /** bool takes true or false. */
   bool(): boolean {
     const n = this.uint(1);
-    if (n > 1n) throw this.fault(`has ${n} where 0 or 1 belongs`);
+    if (n > 1n) throw this.fault(`has ${n} instead of 0 or 1`);
     return n === 1n;
   }
 
   /** list takes a list. */
   list(): Reader {
     const { list, content } = this.next();
-    if (!list) throw this.fault('has bytes where a list belongs');
+    if (!list) throw this.fault('has bytes instead of a list');
     return new Reader(content, this.what);
   }
 

@@ -24,13 +24,13 @@ export function recoverSender(curves: Curves, hash: Uint8Array, signature: Uint8
 }
 
 function recover(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
-  if (sig.length > maxSignature) throw new Error(`${sig.length} bytes, at most ${maxSignature} are possible`);
+  if (sig.length > maxSignature) throw new Error(`${sig.length} bytes, but the limit is ${maxSignature}`);
   if (sig.length === 65) return recoverSecp256k1(curves, hash, sig);
   switch (sig[0]) {
     case 0x01: {
-      if (sig.length !== 130) throw new Error(`p256 signature of ${sig.length} bytes, want 130`);
+      if (sig.length !== 130) throw new Error(`p256 signature of ${sig.length} bytes, expected 130`);
       const flag = sig[129]!;
-      if (flag > 1) throw new Error(`pre-hash flag is ${flag}, want 0 or 1`);
+      if (flag > 1) throw new Error(`pre-hash flag is ${flag}, expected 0 or 1`);
       return signerOfP256(curves, flag === 1 ? sha256(hash) : hash, sig.slice(1, 129));
     }
     case 0x02: {
@@ -40,7 +40,7 @@ function recover(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array 
     }
     case 0x03:
     case 0x04:
-      throw new Error('it is of a keychain key: sign with the account’s own key');
+      throw new Error('it was made with a keychain key: sign with the account’s own key');
     default:
       throw new Error(`unknown form of ${sig.length} bytes`);
   }
@@ -48,7 +48,7 @@ function recover(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array 
 
 function recoverSecp256k1(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
   const v = sig[64]!;
-  if (v !== 27 && v !== 28) throw new Error(`recovery value v is ${v}, want 27 or 28`);
+  if (v !== 27 && v !== 28) throw new Error(`recovery value v is ${v}, expected 27 or 28`);
   checkLowS(sig.slice(32, 64), secp256k1Order);
   return addressOf(curves.recoverSecp256k1(concat(Uint8Array.of(v - 27), sig.slice(0, 64)), hash).slice(1));
 }

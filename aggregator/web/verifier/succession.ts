@@ -22,7 +22,7 @@ export interface Succession {
 
 /** parseSuccession decodes and verifies who has followed a committee: whoever knows that one needs nothing else. It throws a Refusal. */
 export function parseSuccession(before: Committee, raw: Uint8Array): Succession {
-  if (raw.length > maxSuccession) throw invalid(`succession has ${raw.length} bytes, at most ${maxSuccession} are possible`);
+  if (raw.length > maxSuccession) throw invalid(`succession has ${raw.length} bytes, but the limit is ${maxSuccession}`);
   const r = Reader.of(raw, 'succession');
   const content = r.raw();
   const words = r.all(before.members.length, (outer) => {
@@ -35,15 +35,15 @@ export function parseSuccession(before: Committee, raw: Uint8Array): Succession 
   const succession = parseContent(before, content);
   const digest = H('succession', fromHex(before.id), H('proposal', content));
   words.forEach(({ signer, signature }, i) => {
-    if (i > 0 && signer <= words[i - 1]!.signer) throw invalid(`succession: signatures do not ascend strictly by signer at ${i}`);
-    if (!before.verify(signer, digest, signature.subarray(0, 64))) throw invalid(`succession: signature of member ${signer} does not verify`);
+    if (i > 0 && signer <= words[i - 1]!.signer) throw invalid(`succession: signatures are not in strictly ascending signer order at ${i}`);
+    if (!before.verify(signer, digest, signature.subarray(0, 64))) throw invalid(`succession: signature of validator ${signer} does not verify`);
     // A second signature is for the contract, which would settle nothing of the successor's without it.
     if (before.vault !== null && !verifyVaultVote(before.curves, before.members[signer]!.nodeKey, vaultSuccessorDigest(before, succession.committee), signature.subarray(64))) {
-      throw invalid(`succession: signature of member ${signer} for the vault does not verify`);
+      throw invalid(`succession: signature of validator ${signer} for the vault does not verify`);
     }
   });
   const weight = before.weightOf(words.map((w) => w.signer));
-  if (weight < before.quorum) throw invalid(`succession weighs ${weight} of ${before.total}, the quorum is ${before.quorum}`);
+  if (weight < before.quorum) throw invalid(`succession has weight ${weight} of ${before.total}, but the quorum is ${before.quorum}`);
   return succession;
 }
 
@@ -61,7 +61,7 @@ function readLastItem(before: Committee, committee: Reader): { vault: Hex | null
   }
   const gas = { tip: r.uint(16), limit: r.uint() };
   if (!r.more) {
-    if (namedGas(gas).length === 0) throw invalid('proposal: it names the gas that payments have anyway');
+    if (namedGas(gas).length === 0) throw invalid('proposal: default gas terms must be left out');
     return { ...usual, gas };
   }
   const item = { ...usual, gas, fees: readFees(), sponsors: r.all(maxMembers, (s) => s.hex(20)) };
@@ -93,12 +93,12 @@ function parseContent(before: Committee, content: Uint8Array): Succession {
     return seat;
   });
   r.end();
-  if (predecessor !== before.id) throw new Refusal('WRONG_COMMITTEE', `the succession is of committee ${short(predecessor)}, not of ${short(before.id)}`);
+  if (predecessor !== before.id) throw new Refusal('WRONG_COMMITTEE', `the succession is from committee ${short(predecessor)}, not from ${short(before.id)}`);
   if (chainId !== before.chainId || laneKind !== BigInt(before.laneKind) || epoch !== before.epoch + 1n || start <= before.start) {
-    throw invalid('proposal: want the chain and the lanes of the committee before, the epoch after it and a later start');
+    throw invalid('proposal: it must have the previous committee’s chain and lane kind, the next epoch and a later start');
   }
-  if (vault !== before.vault) throw invalid(`proposal: its money is in vault ${vault}, that of the committee before in ${before.vault}`);
-  if (new Set(seats.map((s) => s.sponsor)).size !== members.length) throw invalid('proposal: want a sponsor of its own for each member');
+  if (vault !== before.vault) throw invalid(`proposal: its vault is ${vault}, but the previous committee’s is ${before.vault}`);
+  if (new Set(seats.map((s) => s.sponsor)).size !== members.length) throw invalid('proposal: each validator must have a separate sponsor');
   if (sponsors.some((sponsor, i) => sponsor !== seats[i]?.sponsor)) throw invalid("proposal: the fee recipients are not the members' sponsors");
   try {
     return { committee: new Committee(before.curves, chainId, epoch, start, end, before.laneKind, members, gas, vault, { vaultVersion: before.vaultVersion, fees, sponsors }), seats };

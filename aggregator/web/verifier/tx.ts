@@ -38,7 +38,7 @@ export class Tx {
     checkEnvelope(envelope, c);
     policy(envelope);
     const sender = recoverSender(c.curves, signingHashOf(envelope, c), signature);
-    if (sender !== envelope.sender) throw invalid(`signature is of ${sender}, the sender is ${envelope.sender}`);
+    if (sender !== envelope.sender) throw invalid(`signature is from ${sender}, but the sender is ${envelope.sender}`);
     return new Tx(envelope, c, signature, raw);
   }
 }

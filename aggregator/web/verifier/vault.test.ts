@@ -119,7 +119,7 @@ test('what only the other kind of committee takes is refused', () => {
   assert.equal(pay(c, { payout: true }).envelope.payout, true);
   assert.equal(pay(ordinary, { maxFee: 1n }).envelope.maxFee, 1n);
   const payout = plan(ordinary, { payout: true });
-  const noVault = /INVALID_FORMAT: the money is in no vault/;
+  const noVault = /INVALID_FORMAT: a payout requires a vault/;
   assert.throws(() => txIdOf(payout), noVault);
   assert.throws(() => signingHashOf(payout, ordinary), noVault);
   const raw = encode([new Raw(encodeEnvelope(payout)), new Uint8Array(65)]);
@@ -131,13 +131,13 @@ test('what only the other kind of committee takes is refused', () => {
 test('committees that no vault can have', () => {
   const second = (change: Partial<Member>) => members.map((m, i) => (i === 1 ? { ...m, ...change } : m));
   for (const [vault, of, text] of [
-    [null, members, /a vault belongs to/], [`0x${'00'.repeat(20)}`, members, /has an address/], [vectors.vault, second({ nodeKey: zeros }), /not the address/],
-    [vectors.vault, second({ nodeKey: `0x01${vectors.voter.slice(4)}` }), /not the address/], [vectors.vault, second({ nodeKey: vectors.voter }), /of another one/],
+    [null, members, /a vault is required with/], [`0x${'00'.repeat(20)}`, members, /requires an address/], [vectors.vault, second({ nodeKey: zeros }), /not the address/],
+    [vectors.vault, second({ nodeKey: `0x01${vectors.voter.slice(4)}` }), /not the address/], [vectors.vault, second({ nodeKey: vectors.voter }), /as another member/],
     [vectors.vault, second({ weight: 1n << 32n }), /less than 2\^32/],
   ] as const) {
     assert.throws(() => vaultOf(vault, of), text);
   }
-  assert.throws(() => new Committee(fastCurves, c.chainId, c.epoch, c.start, c.end, 0, ordinary.members, usualGas, vectors.vault), /a vault belongs to/);
+  assert.throws(() => new Committee(fastCurves, c.chainId, c.epoch, c.start, c.end, 0, ordinary.members, usualGas, vectors.vault), /a vault is required with/);
 });
 
 test('a succession in a vault needs both signatures of each member, and the same vault', () => {
@@ -149,5 +149,5 @@ test('a succession in a vault needs both signatures of each member, and the same
   assert.throws(changed(raw.length - 1), /member 2 for the vault does not verify/);
   assert.throws(changed(raw.length - 70), /member 2 does not verify/);
   assert.throws(changed(placeOf(seats[0]!.sponsor)), /member 0 does not verify/);
-  assert.throws(changed(placeOf(vectors.vault)), /its money is in vault/);
+  assert.throws(changed(placeOf(vectors.vault)), /its vault is/);
 });

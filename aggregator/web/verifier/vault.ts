@@ -30,13 +30,13 @@ function words(...values: (Hex | bigint | boolean)[]): Uint8Array {
 
 /** checkVault throws an Error if a vault cannot have such members. */
 export function checkVault(vault: Hex, members: readonly Member[]): void {
-  if (BigInt(vault) === 0n) throw new Error('committee: a vault has an address');
-  if (members.length > maxVaultMembers) throw new Error(`committee: ${members.length} members: a vault counts ${maxVaultMembers} at most`);
+  if (BigInt(vault) === 0n) throw new Error('committee: a vault requires an address');
+  if (members.length > maxVaultMembers) throw new Error(`committee: ${members.length} members: a vault allows at most ${maxVaultMembers}`);
   const voters = new Set<Hex>();
   members.forEach(({ nodeKey, weight }, i) => {
     if (BigInt(nodeKey) === 0n || BigInt(nodeKey) >> 160n !== 0n) throw new Error(`committee: member ${i}: the node key is not the address of its votes`);
-    if (voters.has(nodeKey)) throw new Error(`committee: member ${i} votes with the address of another one`);
-    if (weight >> 32n !== 0n) throw new Error(`committee: member ${i} weighs ${weight}: less than 2^32 is possible in a vault`);
+    if (voters.has(nodeKey)) throw new Error(`committee: member ${i} has the same voting address as another member`);
+    if (weight >> 32n !== 0n) throw new Error(`committee: member ${i} has weight ${weight}: it must be below 2^32 in a vault`);
     voters.add(nodeKey);
   });
 }

@@ -48,14 +48,14 @@ export class Certificate {
     r.end();
     const signer = c.signer(index);
     if (count === 0n || count > BigInt(maxBatch) || place >= count) {
-      throw invalid(`certificate of member ${signer}: place ${place} of ${count} is impossible`);
+      throw invalid(`certificate of validator ${signer}: position ${place} of ${count} is out of range`);
     }
     const root = fold(id, Number(place), Number(count), path, hashesOf(c));
     if (root === null) {
-      throw invalid(`certificate of member ${signer}: a path of ${path.length} elements does not fit place ${place} of ${count}`);
+      throw invalid(`certificate of validator ${signer}: a path of ${path.length} elements does not fit position ${place} of ${count}`);
     }
     if (!verifyRoot(c, signer, Number(count), root, signature)) {
-      throw invalid(`certificate of member ${signer}: signature does not verify for payment ${short(id)}`);
+      throw invalid(`certificate of validator ${signer}: signature does not verify for payment ${short(id)}`);
     }
     return new Certificate(id, signer, raw);
   }
@@ -85,7 +85,7 @@ export class Batch {
 
   /** parse decodes and verifies. committeeOf returns the committee of an id or throws. It throws a Refusal. */
   static parse(raw: Uint8Array, committeeOf: (id: Hex) => Committee): Batch {
-    if (raw.length > maxMessageSize) throw invalid(`batch has ${raw.length} bytes, at most ${maxMessageSize} are possible`);
+    if (raw.length > maxMessageSize) throw invalid(`batch has ${raw.length} bytes, but the limit is ${maxMessageSize}`);
     const r = Reader.of(raw, 'batch');
     const committeeId = r.hex(32);
     const index = r.uint();
@@ -94,13 +94,13 @@ export class Batch {
     r.end();
     const c = committeeOf(committeeId);
     const signer = c.signer(index);
-    if (ids.length === 0 || ids.length > maxBatch) throw invalid(`batch of ${ids.length} votes: between 1 and ${maxBatch} are possible`);
+    if (ids.length === 0 || ids.length > maxBatch) throw invalid(`batch of ${ids.length} votes: there must be between 1 and ${maxBatch}`);
     for (let i = 1; i < ids.length; i++) {
-      if (ids[i - 1]! >= ids[i]!) throw invalid(`batch: tx ids do not ascend strictly at ${i}`);
+      if (ids[i - 1]! >= ids[i]!) throw invalid(`batch: tx ids are not in strictly ascending order at ${i}`);
     }
     const tree = levels(ids, hashesOf(c));
     if (!verifyRoot(c, signer, ids.length, tree.at(-1)![0]!, signature)) {
-      throw invalid(`batch of member ${signer}: signature does not verify`);
+      throw invalid(`batch of validator ${signer}: signature does not verify`);
     }
     return new Batch(c, signer, ids, signature, tree);
   }

@@ -11,9 +11,9 @@ const maxDepth = 16; // of values in clientDataJSON
  * so that no two readers of the bytes can differ. It throws an Error that says why not.
  */
 export function webAuthnDigest(data: Uint8Array, hash: Uint8Array): Uint8Array {
-  if (data.length <= authDataLength) throw new Error('there is no authenticator data with client data');
+  if (data.length <= authDataLength) throw new Error('authenticator data or client data is missing');
   const flags = data[32]!;
-  if ((flags & 0x05) === 0) throw new Error('authenticator flags tell neither user presence nor verification');
+  if ((flags & 0x05) === 0) throw new Error('authenticator flags show neither user presence nor verification');
   if ((flags & 0xc0) !== 0) throw new Error('authenticator data carries credentials or extensions');
   const clientData = data.slice(authDataLength);
   checkClientData(clientData, hash);
@@ -46,7 +46,7 @@ function checkClientData(data: Uint8Array, hash: Uint8Array): void {
  */
 function members(text: string): [name: string, value: string, depth: number][] {
   const tokens = text.match(/"[^"]*"|[{}[\]:,]|[^\s{}[\]:,"]+/g) ?? [];
-  if (tokens[0] !== '{') throw new Error('client data is no JSON object');
+  if (tokens[0] !== '{') throw new Error('client data is not a JSON object');
   const out: [string, string, number][] = [];
   for (let i = 1; i < tokens.length - 1; ) {
     if (tokens[i] === ',') i++;

@@ -61,7 +61,7 @@ export class Aggregator {
   asset(name?: string): Asset {
     const { assets } = this.network;
     const found = assets.find((a) => name === undefined || a.symbol === name || a.address === name.toLowerCase());
-    if (!found) throw new Error(`the network has no token ${name}: want ${assets.map((a) => a.symbol).join(', ')}`);
+    if (!found) throw new Error(`the network has no token ${name}: use one of ${assets.map((a) => a.symbol).join(', ')}`);
     return found;
   }
 
@@ -139,9 +139,9 @@ export class Aggregator {
       seen.set(payment.txId, payment.validBefore);
       if (payment.payee !== payee) skipped?.(payment, 'it pays another account');
       else if (payment.asset !== asset.address) skipped?.(payment, 'it pays another token');
-      else if (endedBadly(stage)) skipped?.(payment, `the aggregator says that it is ${stage}`);
+      else if (endedBadly(stage)) skipped?.(payment, `the aggregator reports that it is ${stage}`);
       else if (this.network.outlivesEpoch(qc.tx.envelope)) skipped?.(payment, "it outlives its committee's epoch");
-      else if (payment.deadline <= now() + this.network.minSettle / 2n) skipped?.(payment, 'too little time is left for a block to take it');
+      else if (payment.deadline <= now() + this.network.minSettle / 2n) skipped?.(payment, 'too little time is left for a block to include it');
       else yield payment;
     }
   }
@@ -174,7 +174,7 @@ export class Aggregator {
   private async follow(): Promise<void> {
     const theirs = new Network(await readNetworkFile(await request<object>(`${this.url}/api/v1/network`)));
     if (!theirs.committees.some((c) => this.network.committees.some(({ id }) => id === c.id))) {
-      throw new Error(`the aggregator at ${this.url} is of another network: it knows no committee of the network file`);
+      throw new Error(`the aggregator at ${this.url} serves another network: it has none of the network file's committees`);
     }
     const listed = theirs.committees.length - theirs.successions.length;
     theirs.successions.forEach((raw, i) => {
@@ -195,14 +195,14 @@ export function endedBadly(stage: string | null): boolean {
 /** Returns an address in lower case. One in mixed case must have the right checksum. */
 export function parseAddress(text: string): Hex {
   const lower = String(text).toLowerCase();
-  if (!isHex(lower, 20)) throw new Error('an address is 0x and 40 hex digits'); // not quoted: it may be a key in the wrong place
+  if (!isHex(lower, 20)) throw new Error('an address must be 0x and 40 hex digits'); // not quoted: it may be a key in the wrong place
   if (text !== lower && text !== checksummed(text)) throw new Error(`the checksum of address ${text} is wrong: a digit was mistyped`);
   return lower;
 }
 
 function parseTxId(text: string): Hex {
   const lower = String(text).toLowerCase();
-  if (!isHex(lower, 32)) throw new Error('a tx id is 0x and 64 hex digits');
+  if (!isHex(lower, 32)) throw new Error('a tx id must be 0x and 64 hex digits');
   return lower;
 }
 

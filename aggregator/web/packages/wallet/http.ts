@@ -94,7 +94,7 @@ async function* follow(url: string, account: string, wanted: (p: Told) => boolea
   }
   for (;; await pause()) {
     const silence = new AbortController();
-    const watch = () => setTimeout(() => silence.abort(new DOMException('the stream is silent', 'TimeoutError')), SILENCE);
+    const watch = () => setTimeout(() => silence.abort(new DOMException('the event stream timed out', 'TimeoutError')), SILENCE);
     let timer = watch();
     try {
       const headers = { Accept: 'text/event-stream', ...(last && { 'Last-Event-ID': last }) };
@@ -156,7 +156,7 @@ export async function fetchQC(url: string, made: Network, txId: string): Promise
   const response = await fetch(`${url}/api/v1/payments/${txId}/qc`, { signal: AbortSignal.timeout(15_000) });
   if (!response.ok) throw await refusalOf(response);
   const qc = made.parseQCFile(await textOf(response));
-  if (qc.tx.id !== txId) throw new Error(`the aggregator sent the QC of ${qc.tx.id}, not of ${txId}`);
+  if (qc.tx.id !== txId) throw new Error(`the aggregator sent the QC of ${qc.tx.id} instead of ${txId}`);
   return qc;
 }
 
@@ -178,7 +178,7 @@ async function textOf(response: Response): Promise<string> {
     size += chunk.length;
   }
   await reader?.cancel();
-  throw new Error(`the answer of ${response.url} is longer than ${MAX_ANSWER} bytes`);
+  throw new Error(`the response from ${response.url} is longer than ${MAX_ANSWER} bytes`);
 }
 
 async function refusalOf(response: Response): Promise<Refused> {
@@ -190,5 +190,5 @@ async function refusalOf(response: Response): Promise<Refused> {
   } catch {
     // A proxy answers with a page of its own while the aggregator behind it restarts.
   }
-  return new Refused(status, [429, 502, 503, 504].includes(status) ? 'BUSY' : 'INTERNAL', `${url} answered with status ${status}, and not as an aggregator does`);
+  return new Refused(status, [429, 502, 503, 504].includes(status) ? 'BUSY' : 'INTERNAL', `${url} returned status ${status} without an aggregator's error body`);
 }

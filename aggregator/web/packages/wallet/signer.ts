@@ -16,7 +16,7 @@ export function newPrivateKey(): Hex {
 
 export function signerOf(privateKey: string): Signer {
   const hex = `0x${privateKey.trim().toLowerCase().replace(/^0x/, '')}`;
-  if (!isHex(hex, 32) || !secp256k1.utils.isValidSecretKey(fromHex(hex))) throw new Error('the private key is not valid: want 64 hex digits of a secp256k1 key');
+  if (!isHex(hex, 32) || !secp256k1.utils.isValidSecretKey(fromHex(hex))) throw new Error('the private key is not valid: expected 64 hex digits of a secp256k1 key');
   const key = fromHex(hex);
   return { address: accountOf(key), sign: ({ hash }) => Promise.resolve(toHex(signSecp256k1(fromHex(hash), key))) };
 }

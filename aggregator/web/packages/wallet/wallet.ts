@@ -20,7 +20,7 @@ export interface Order {
   /** Your own name for what is paid, such as the invoice's number. A key stands for one payment, for ever. It is sent to nobody. */
   key: string;
   to: string;
-  /** In the token's smallest units: 1_000_000n are 1.00 pathUSD. */
+  /** In the token's smallest units: 1_000_000n is 1.00 pathUSD. */
   amount: bigint;
   /** The token, by symbol or address; the network's first one by default. */
   asset?: string;
@@ -39,7 +39,7 @@ export class Unfinished extends Error {
   readonly txId: Hex;
 
   constructor(key: string, txId: Hex, cause: unknown) {
-    super(`payment ${txId} with key ${JSON.stringify(key)} is signed and unfinished: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    super(`payment ${txId} with key ${JSON.stringify(key)} is signed but unfinished: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
     this.name = 'Unfinished';
     this.key = key;
     this.txId = txId;
@@ -71,7 +71,7 @@ export class Wallet {
     this.maxFee = maxFee;
     this.aggregator = aggregator;
     this.signer = typeof account === 'string' ? signerOf(account) : account;
-    if (typeof this.signer?.sign !== 'function') throw new TypeError('account: want a private key as text, or an object with address and sign');
+    if (typeof this.signer?.sign !== 'function') throw new TypeError('account must be a private key as text, or an object with address and sign');
     if (typeof journal?.add !== 'function') throw new TypeError('a wallet needs a journal: fileJournal(folder) or browserJournal()');
     this.journal = journal;
     this.address = checksummed(parseAddress(this.signer.address));
@@ -89,8 +89,8 @@ export class Wallet {
   }
 
   private async payNow({ key, to, amount, asset, note = '' }: Order): Promise<Payment> {
-    if (typeof key !== 'string' || key === '') throw new TypeError("key: want your own name for what is paid, such as the invoice's number");
-    if (typeof amount !== 'bigint' || amount <= 0n) throw new TypeError("amount: want a bigint above zero, in the token's smallest units: 1_000_000n are 1.00 pathUSD");
+    if (typeof key !== 'string' || key === '') throw new TypeError("key must be your own identifier for the payment, such as an invoice number");
+    if (typeof amount !== 'bigint' || amount <= 0n) throw new TypeError("amount must be a bigint above zero, in the token's smallest units: 1_000_000n is 1.00 pathUSD");
     const order = { from: this.address, to: checksummed(parseAddress(to)), asset: this.aggregator.asset(asset).address, amount, note };
     const terms = [order.to, order.asset, amount, noteHash(note)].join(' ');
     const kept = await this.journal.get(this.nameOf('key', key));
@@ -104,7 +104,7 @@ export class Wallet {
     } else {
       signed = JSON.parse(kept) as Signed;
     }
-    if (signed.terms !== terms) throw new Refused(422, 'KEY_REUSED', `key ${JSON.stringify(key)} stands for another payment, ${signed.tx_id}`);
+    if (signed.terms !== terms) throw new Refused(422, 'KEY_REUSED', `key ${JSON.stringify(key)} belongs to another payment, ${signed.tx_id}`);
     try {
       return await this.finish(signed, kept !== undefined);
     } catch (problem) {
@@ -178,5 +178,5 @@ export class Wallet {
 }
 
 function checkStage(stage: string | null): void {
-  if (endedBadly(stage)) throw new Error(`the aggregator says that it is ${stage}`);
+  if (endedBadly(stage)) throw new Error(`the aggregator reports that it is ${stage}`);
 }

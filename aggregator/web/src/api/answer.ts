@@ -19,5 +19,5 @@ export function useAnswer<T>(key: string, ask: (wanted: () => boolean) => Promis
     );
     return () => { wanted = false; };
   }, [key, link.value === 'live']);
-  return answer?.key === key ? answer : { value: null, problem: link.value === 'lost' ? 'The aggregator does not answer.' : null };
+  return answer?.key === key ? answer : { value: null, problem: link.value === 'lost' ? 'The aggregator is not responding.' : null };
 }

@@ -45,7 +45,7 @@ async function request(path: string, init: RequestInit = {}, timeout = TIMEOUT_M
     response = await fetch(BASE + path, { ...init, signal: AbortSignal.timeout(timeout) });
   } catch (cause) {
     const late = cause instanceof DOMException && cause.name === 'TimeoutError';
-    throw new APIError(0, UNREACHABLE, late ? `The aggregator did not answer within ${timeout / 1000} s.` : 'The aggregator does not answer.', null);
+    throw new APIError(0, UNREACHABLE, late ? `The aggregator did not respond within ${timeout / 1000} s.` : 'The aggregator is not responding.', null);
   }
   if (response.ok) return response;
   throw await problemOf(response);
@@ -62,7 +62,7 @@ async function problemOf(response: Response): Promise<APIError> {
   } catch {
     // No JSON: whatever stands between here and the aggregator answered.
   }
-  return new APIError(response.status, '', `The aggregator answered ${response.status}: ${text.slice(0, 200) || response.statusText}`, null);
+  return new APIError(response.status, '', `The aggregator returned status ${response.status}: ${text.slice(0, 200) || response.statusText}`, null);
 }
 
 async function get<T>(path: string): Promise<T> {

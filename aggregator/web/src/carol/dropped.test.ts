@@ -73,11 +73,11 @@ test('validators are dialled by WebSocket on their TCP ports, and where they say
 
 test('whatever else is dropped is told apart', () => {
   for (const [text, want] of [
-    ['', /neither a network file nor addresses/],
-    ['hello', /neither .* As TOML it reads/],
+    ['', /neither a network file nor a list of addresses/],
+    ['hello', /neither .* The TOML parser reports/],
     ['{"peer_id": "P"}', /neither/],
     ['{"peers": [{"peer_id": "P", "addresses": [1]}]}', /neither/],
-    ['{', /begins like JSON and is none/],
+    ['{', /is not valid JSON/],
     ['x'.repeat(MAX_TEXT + 1), /too long to be a network file/],
     [toml.replace('[fees]', '[fee]'), /no table \[fees\]/],
     [toml.replace("max_fee_per_gas = ['1000']", ''), /no fees.max_fee_per_gas/],

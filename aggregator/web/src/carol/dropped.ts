@@ -21,7 +21,7 @@ export type Dropped =
 /** Longest text that is read: a network file of hundreds of validators is shorter. */
 export const MAX_TEXT = 1 << 20;
 
-const NEITHER = 'It is neither a network file nor addresses. Use network.toml, or the output of allegro id -o json on a validator.';
+const NEITHER = 'It is neither a network file nor a list of addresses. Use network.toml, or the output of allegro id -o json on a validator.';
 
 /** Reads a text: TOML, or JSON with the same keys. It throws an Error that says what is wrong. */
 export function readDropped(text: string): Dropped {
@@ -45,7 +45,7 @@ function json(text: string): Record<string, unknown> {
   try {
     return JSON.parse(text) as Record<string, unknown>;
   } catch (problem) {
-    throw new Error(`It begins like JSON and is none: ${problem instanceof Error ? problem.message : String(problem)}`);
+    throw new Error(`It is not valid JSON: ${problem instanceof Error ? problem.message : String(problem)}`);
   }
 }
 
@@ -53,7 +53,7 @@ function toml(text: string): Record<string, unknown> {
   try {
     return parse(text);
   } catch (problem) {
-    throw new Error(`${NEITHER} As TOML it reads: ${problem instanceof Error ? (problem.message.split('\n')[0] ?? '') : String(problem)}`);
+    throw new Error(`${NEITHER} The TOML parser reports: ${problem instanceof Error ? (problem.message.split('\n')[0] ?? '') : String(problem)}`);
   }
 }
 

@@ -75,7 +75,7 @@ export function Opening() {
         </label>
         <div class="form">
           <label>Or paste one<textarea ref={pasted} rows={4} spellcheck={false} autocomplete="off" /></label>
-          <p><button type="button" class="quiet" onClick={paste}>Read it</button></p>
+          <p><button type="button" class="quiet" onClick={paste}>Load it</button></p>
         </div>
         {problem.value && <Notice tone="bad" title="This cannot be used."><p>{problem.value}</p></Notice>}
       </Card>

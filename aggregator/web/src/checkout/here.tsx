@@ -60,7 +60,7 @@ export function PayHere({ request, open, counted }: { request: PaymentRequest; o
             <p id="why-not" class="hint why-not">{whyNot}</p>
           </>
         )}
-        {!payer && payers.value.length > 0 && <p class="hint">The account in this browser is the one that gets paid.</p>}
+        {!payer && payers.value.length > 0 && <p class="hint">The account in this browser is the payee.</p>}
         {/* Only the request's own state says "Paid": what went through here may have been test money. */}
         {!(sent && certified(sent)) && <Result />}
         <MoreAccounts onAdded={(key) => { from.value = key; }} />

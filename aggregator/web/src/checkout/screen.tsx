@@ -30,7 +30,7 @@ export function Checkout({ request: text, since }: { request: string; since: num
 }
 
 function Unpayable({ title, why }: { title: string; why: string }) {
-  return <><Title>Payment request</Title><Notice tone="bad" title={title}><p>Ask whoever sent it for a new link.</p><p class="hint">{why}</p></Notice></>;
+  return <><Title>Payment request</Title><Notice tone="bad" title={title}><p>Ask the sender for a new link.</p><p class="hint">{why}</p></Notice></>;
 }
 
 function Payable({ request, since }: { request: PaymentRequest; since: number }) {
@@ -107,9 +107,9 @@ function wordsOf(request: PaymentRequest, { state, paid, open }: Tally, progress
   if (!progress.complete.value) return { state: 'checking', tone: 'plain', title: 'Checking …', text: 'Has this request been paid?' };
   const part = `${money(request.amount - open)} has arrived.`;
   if (expired) {
-    return { state: 'expired', tone: 'open', title: 'Expired', text: `It was good until ${untilText(request)}. ${state === 'open' ? 'Ask the payee for a new one.' : `${part} Ask the payee about the rest.`}` };
+    return { state: 'expired', tone: 'open', title: 'Expired', text: `It was valid until ${untilText(request)}. ${state === 'open' ? 'Ask the payee for a new one.' : `${part} Ask the payee about the rest.`}` };
   }
-  if (state === 'part_paid') return { state, tone: 'open', title: 'Partly paid', text: `${part} ${money(open)} is still to pay.` };
+  if (state === 'part_paid') return { state, tone: 'open', title: 'Partly paid', text: `${part} ${money(open)} is still due.` };
   if (progress.payments.value.some((p) => failed(p) || overdue(p))) return { state, tone: 'open', title: 'Not paid', text: 'A payment was made, but it did not go through.' };
-  return { state, tone: 'plain', title: 'Waiting for payment', text: 'This page updates by itself.' };
+  return { state, tone: 'plain', title: 'Waiting for payment', text: 'This page updates automatically.' };
 }

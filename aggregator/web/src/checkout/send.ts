@@ -10,7 +10,7 @@ export async function sendTransfer(wallet: Wallet, chain: bigint, r: PaymentRequ
   if (from.toLowerCase() === r.payee.toLowerCase()) throw new WalletError(`An account cannot pay its own request. Choose another one in ${wallet.name}.`, false);
   // A token has the same address on every Tempo chain, so the wrong chain would take the money.
   const chainId = `0x${chain.toString(16)}`;
-  const onChain = async () => Number(await ask(wallet, 'eth_chainId', undefined, 'name its chain')) === Number(chain);
+  const onChain = async () => Number(await ask(wallet, 'eth_chainId', undefined, 'report its chain')) === Number(chain);
   if (!(await onChain())) {
     await ask(wallet, 'wallet_switchEthereumChain', [{ chainId }], `switch to chain ${chain}`);
     if (!(await onChain())) throw new WalletError(`${wallet.name} is on another chain. Switch it to chain ${chain}.`, false);
@@ -18,5 +18,5 @@ export async function sendTransfer(wallet: Wallet, chain: bigint, r: PaymentRequ
   const data = transferWithMemo(r.payee, amount, memoOf(r.note));
   const hash = await ask(wallet, 'eth_sendTransaction', [{ chainId, from, to: r.asset, data }], 'confirm the transfer');
   if (typeof hash === 'string' && /^0x[0-9a-f]{64}$/i.test(hash)) return hash;
-  throw new WalletError(`${wallet.name} named no transaction. Check in the wallet whether it sent one before you try again.`, false);
+  throw new WalletError(`${wallet.name} did not return a transaction. Check in the wallet whether it sent one before you try again.`, false);
 }

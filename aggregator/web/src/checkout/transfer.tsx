@@ -31,7 +31,7 @@ export function ByTransfer({ request, open, link }: { request: PaymentRequest; o
   };
   return (
     <Card title="Pay by Tempo transfer" aside={<span class="count">from any wallet</span>}>
-      {sent !== null && <Notice tone="open" title="Your wallet has sent a transfer."><p>Pay again only if the wallet says that <Hash value={sent} label="transaction" /> failed.</p></Notice>}
+      {sent !== null && <Notice tone="open" title="Your wallet has sent a transfer."><p>Pay again only if the wallet reports that <Hash value={sent} label="transaction" /> failed.</p></Notice>}
       {wallets.value.map((w) => (
         <button key={`${w.id} ${open} ${sent}`} type="button" class={sent === null ? 'primary transfer' : 'quiet transfer'} disabled={busy.value || sending.value.state === 'busy'} onClick={() => void transfer(w)}>
           Send <span translate={false}>{moneyOf(open, request.asset)}</span> {sent !== null && 'once more '}with {w.name}

@@ -50,7 +50,7 @@ function Naming({ address }: { address: string }) {
   const save = (event: Event) => {
     event.preventDefault();
     const lasts = giveName(address, name.value);
-    said.value = !localNames.value.has(address) ? 'The name was removed.' : lasts ? 'Saved in this browser.' : 'Saved until you leave: this browser keeps no site data.';
+    said.value = !localNames.value.has(address) ? 'The name was removed.' : lasts ? 'Saved in this browser.' : 'Saved until you close the page, because this browser blocks site data.';
   };
   return (
     <Card title="Name">

@@ -10,9 +10,9 @@ import { Lens } from '../timeline/lens.tsx';
 const STEPS = [
   { from: 0, shows: 0, title: 'Alice signs', text: 'Alice signs one Tempo transaction that pays Bob, and sends it to every validator. That is all she has to do.', inVault: 'Alice signs a payment to Bob, and sends it to every validator. That is all she has to do.' },
   { from: 1, shows: 4, title: 'Validators vote', text: 'Dave and Edgar check that Alice has the money. Each saves his vote to disk before he sends it. An honest validator never votes for two payments that conflict, so she cannot spend twice.' },
-  { from: 6, shows: 6, title: 'Votes make a certificate', text: 'More than two thirds of the votes, by weight, make a quorum certificate (QC in the tables). Anyone can put it together, and anyone who knows the validators can check it offline.' },
-  { from: 9, shows: 14, title: 'Bob spends it at once', text: 'Bob pays Carol with that money. His payment points to Alice’s, and gets its own certificate the same way. There has still been no block.' },
-  { from: 16, shows: 16, title: 'The chain follows', text: 'Validators put both payments into the next blocks, Alice’s first. The chain now confirms what the certificates said seconds earlier.' },
+  { from: 6, shows: 6, title: 'Votes make a certificate', text: 'More than two thirds of the votes, by weight, make a quorum certificate (QC in the tables). Anyone can assemble it, and anyone who knows the validators can check it offline.' },
+  { from: 9, shows: 14, title: 'Bob spends it at once', text: 'Bob pays Carol with that money. His payment cites Alice’s, and gets its own certificate the same way. There has still been no block.' },
+  { from: 16, shows: 16, title: 'The chain follows', text: 'Validators put both payments into the next blocks, Alice’s first. The chain now confirms the payments that were certified seconds earlier.' },
 ];
 
 /** The drawing of this page: typical moments, no measurement. */
@@ -54,7 +54,7 @@ export function How() {
         ))}
       </ol>
       <Card title="What a certificate is worth">
-        <p>{inVault.value ? `The money is in a vault, so a certificate makes it Bob’s, whatever Alice does. ${LOST_ONLY_IF}` : `A certificate is the validators’ promise of the money. ${CONDITIONAL}`} A payment is final once it is in a final block, and this page never says so sooner.</p>
+        <p>{inVault.value ? `The money is in a vault, so a certificate makes it Bob’s, whatever Alice does. ${LOST_ONLY_IF}` : `A certificate is the validators’ promise of the money. ${CONDITIONAL}`} A payment is final once it is in a final block, and this page never shows it as final earlier.</p>
         <p>The deadline is the earliest expiry among those payments. Validators vote only for payments that they can settle by then. If they all fail, a payee that runs the Allegro wallet settles the payment itself. This page does not.</p>
         <p>No server is needed. {link.value === 'none' ? 'This page is a peer, and talks to the validators directly.' : <>The aggregator that serves this page is just another peer. <a href="#/network">Make this tab a peer</a>, and it talks to the validators directly.</>}</p>
       </Card>

@@ -37,7 +37,7 @@ export function Live() {
       <section class="hero" aria-label="Latest block and payment">
         <Height block={block} stale={stale} past={past} />
         <div class={`sentence ${stale ? 'plain' : said.tone}`}>
-          <p class="said" data-testid="sentence">{stale ? 'No verdict until the chain moves again.' : said.text}</p>
+          <p class="said" data-testid="sentence">{stale ? 'Timings will resume with the next block.' : said.text}</p>
           {!stale && <><p class="aside">{said.aside}</p><p class="worth">{said.worth}</p></>}
           {HAS_AGGREGATOR && <Scene onPlay={() => { chosen.value = null; replay.stop(); }} />}
         </div>
@@ -45,8 +45,8 @@ export function Live() {
       {runProblem.value && <Notice tone="bad" title="This run cannot be shown."><p>{runProblem.value}</p></Notice>}
       {/* A screen reader reads a notice out whenever it changes, so this one does not count. */}
       {stale && link.value !== 'cut' && link.value !== 'lost' && (
-        <Notice tone="open" title={`The chain has shown no block for more than ${staleAfter.value / 1000} seconds.`}>
-          <p>Either the chain has stopped, or {link.value === 'none' ? 'the validators have' : 'the aggregator’s node has'} gone quiet. Payments may still get their certificates, but nobody can say when they will settle.</p>
+        <Notice tone="open" title={`No new block for more than ${staleAfter.value / 1000} seconds.`}>
+          <p>Either the chain has stopped, or {link.value === 'none' ? 'the validators have' : 'the aggregator’s node has'} stopped reporting blocks. Payments may still get their certificates, but it is unknown when they will settle.</p>
         </Notice>
       )}
       <div class="pictures">

@@ -17,7 +17,7 @@ async function play(): Promise<void> {
       phase.value = 'playing';
       ended ||= event === 'done';
     });
-    if (!ended) problem.value = 'The scene was cut short.';
+    if (!ended) problem.value = 'The scene was interrupted.';
   } catch (cause) {
     problem.value = cause instanceof Error ? cause.message : String(cause);
   }

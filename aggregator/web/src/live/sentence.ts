@@ -33,7 +33,7 @@ export function sentence(chain: readonly PaymentView[], latest: BlockSeen | null
   const lost = chain.find(failed);
   if (lost) return { tone: 'bad', text: `${name(lost.from)}’s payment to ${name(lost.to)} did not go through.`, aside: whyLost(lost) };
   const late = chain.find(overdue);
-  if (late) return { tone: 'bad', text: `${name(late.from)}’s payment to ${name(late.to)} is overdue.`, aside: 'No block took it before its deadline.' };
+  if (late) return { tone: 'bad', text: `${name(late.from)}’s payment to ${name(late.to)} is overdue.`, aside: 'No block included it before its deadline.' };
   const waiting = chain.find((p) => !certified(p));
   if (waiting) {
     const whom = list(waiting.waiting.map((w) => capital(w.name)));

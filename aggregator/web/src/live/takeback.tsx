@@ -38,7 +38,7 @@ function Attempt({ attempt: a }: { attempt: DemoAttempt }) {
 
 /** Why the payer has another address now, and where its money comes from. */
 function goingOn({ from, asset }: PaymentView, { amount, ready }: DemoNewAccount): string {
-  const moved = `An account that has asked for an exit cannot pay, so ${nameOf(from)} carries on with a new one.`;
+  const moved = `An account with a pending exit cannot pay, so ${nameOf(from)} continues with a new one.`;
   if (amount === '0') return moved;
   return `${moved} The ${moneyOf(BigInt(amount), asset)} left in the old account is waiting for the exit, and the demo ${ready ? 'has put' : 'is putting'} the same amount into the new one.`;
 }

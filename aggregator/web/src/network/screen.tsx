@@ -61,7 +61,7 @@ function OfAggregator({ peers, topics }: { peers: Peer[] | null; topics: Topic[]
     <>
       <Card title="The aggregator’s peers" aside={<span class="count">{peers ? `${connected(peers).length} connected` : ''}</span>}>
         {peers === null ? <p class="empty">The list could not be loaded.</p>
-          : connected(peers).length === 0 ? <Notice tone="open" title="No peer is connected."><p>The aggregator cannot hear about payments. Check its addresses and the network file.</p></Notice>
+          : connected(peers).length === 0 ? <Notice tone="open" title="No peer is connected."><p>The aggregator cannot receive payments from the network. Check its addresses and the network file.</p></Notice>
             : <PeerTable peers={connected(peers)} />}
       </Card>
       <Card title="The aggregator’s mesh">
@@ -98,7 +98,7 @@ function ThisTab() {
           <Facts>
             <Fact name="Peer id"><Hash value={picture.peerId} label="peer id of this tab" /></Fact>
             <Fact name="State">{picture.state === 'ready' ? 'ready: connected to enough validators to pay' : picture.state === 'joining' ? 'joining: connecting to the validators' : 'closed'}</Fact>
-            <Fact name="Connected to">{picture.connections.length === 0 ? 'nobody yet' : picture.connections.map((c) => `${c.name ?? c.peerId.slice(-5)} by ${c.transport}${c.ready ? '' : ' (connecting)'}`).join(', ')}</Fact>
+            <Fact name="Connected to">{picture.connections.length === 0 ? 'no peers yet' : picture.connections.map((c) => `${c.name ?? c.peerId.slice(-5)} by ${c.transport}${c.ready ? '' : ' (connecting)'}`).join(', ')}</Fact>
             <Fact name="Mesh">{Object.entries(picture.mesh).map(([kind, n]) => `${kind} ${n}`).join(' · ') || 'none yet'}</Fact>
             <Fact name="Checked here">{picture.payments.filter((p) => p.certified).length} of {picture.payments.length} payments certified</Fact>
             <Fact name="Dropped">{Object.entries(picture.dropped).filter(([, n]) => n > 0).map(([why, n]) => `${why} ${n}`).join(' · ') || 'nothing'}</Fact>
@@ -108,7 +108,7 @@ function ThisTab() {
             {HAS_AGGREGATOR && (
               <>
                 <label class="switch"><input type="checkbox" checked={trustTab.value} onChange={(e) => { trustTab.value = e.currentTarget.checked; }} /> Show only what this tab checked itself</label>
-                <label class="switch"><input type="checkbox" checked={cut} onChange={(e) => { api.cut.value = e.currentTarget.checked; }} /> Cut this page off from its aggregator</label>
+                <label class="switch"><input type="checkbox" checked={cut} onChange={(e) => { api.cut.value = e.currentTarget.checked; }} /> Disconnect this page from its aggregator</label>
               </>
             )}
             <button type="button" class="quiet" onClick={() => void leaveNetwork()}>Leave the network</button>
@@ -120,7 +120,7 @@ function ThisTab() {
           <p>This tab can join the network as a peer. It then gets payments and votes straight from the validators, checks every signature, and can pay without the aggregator.</p>
           {state.state === 'failed' && <Notice tone="bad" title="This tab could not join."><p>{state.problem}</p></Notice>}
           <p><button type="button" onClick={() => void joinNetwork()} disabled={network.value === null || state.state === 'loading' || state.state === 'joining'}>{state.state === 'loading' ? 'Loading …' : state.state === 'joining' ? 'Joining …' : 'Make this tab a peer'}</button></p>
-          {HAS_AGGREGATOR && cut && <label class="switch"><input type="checkbox" checked onChange={() => { api.cut.value = false; }} /> Cut this page off from its aggregator</label>}
+          {HAS_AGGREGATOR && cut && <label class="switch"><input type="checkbox" checked onChange={() => { api.cut.value = false; }} /> Disconnect this page from its aggregator</label>}
         </>
       )}
     </Card>
@@ -136,7 +136,7 @@ function Validators() {
   const reached = c.members.filter(isReached).reduce((sum, m) => sum + m.weight, 0);
   return (
     <Card title="Validators" aside={<span class="count">epoch {c.epoch} · {c.threshold} of {c.total} needed</span>}>
-      {live && reached < c.threshold && <Notice tone="bad" title="No quorum can be reached."><p>The aggregator reaches validators with a voting weight of {reached}, and a certificate takes {c.threshold}. Payments have to wait until more validators are back.</p></Notice>}
+      {live && reached < c.threshold && <Notice tone="bad" title="No quorum can be reached."><p>The aggregator reaches validators with a voting weight of {reached}, and a certificate requires {c.threshold}. Payments have to wait until more validators are back.</p></Notice>}
       <Scroll label="Table of validators"><table class="plain">
         <thead><tr><th scope="col">Name</th><th scope="col">Weight</th><th scope="col">Reached</th><th scope="col">Height</th><th scope="col">Final</th><th scope="col">Key</th></tr></thead>
         <tbody>

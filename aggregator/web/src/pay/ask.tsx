@@ -51,7 +51,7 @@ export function Ask({ payee }: { payee: string }) {
     made.value = requestFault(request) === null ? { request, at } : null;
   };
   return (
-    <Card title="Ask to be paid">
+    <Card title="Request a payment">
       <form onSubmit={submit} class="form">
         <p class="hint">The money goes to <Name address={payee} />. This page keeps no list of your requests; a shop’s own peer does.</p>
         <label>How much

@@ -40,7 +40,7 @@ function chainTime(): bigint | null {
 export function RequestField({ text, onText }: { text: string; onText: (text: string) => void }) {
   return (
     <label>Payment request
-      <input value={text} onInput={(e) => onText(e.currentTarget.value)} onKeyDown={replaceNext} placeholder="Got one? Paste allegro:0x… here" spellcheck={false} autocomplete="off" />
+      <input value={text} onInput={(e) => onText(e.currentTarget.value)} onKeyDown={replaceNext} placeholder="Paste an allegro:0x… request here" spellcheck={false} autocomplete="off" />
     </label>
   );
 }
@@ -80,7 +80,7 @@ export function PaidBefore({ id, payment, elsewhere, ready, onAgain }: { id: str
     : payment && certified(payment) ? 'You have paid this request already.' : 'A payment for this request was made already.';
   return (
     <Notice tone="open" title={title}>
-      {payment ? <PaymentLine p={payment} /> : <p>What became of payment <Hash value={id} label="tx id" /> is not known here: it may have been paid.</p>}
+      {payment ? <PaymentLine p={payment} /> : <p>The outcome of payment <Hash value={id} label="tx id" /> is unknown: it may have succeeded.</p>}
       <p><button type="button" class="quiet" disabled={!ready} onClick={onAgain}>Pay once more</button></p>
     </Notice>
   );

@@ -43,11 +43,11 @@ export function MoreAccounts({ onAdded }: { onAdded: (key: string) => void }) {
   const unconnected = wallets.value.filter((w) => !walletAccounts.value.some((a) => a.wallet.id === w.id));
   return (
     <div class="more">
-      {mayHoldKey.value && !own && <button type="button" class="quiet" onClick={() => attempt(makeTabAccount)}>Make an account in this tab</button>}
+      {mayHoldKey.value && !own && <button type="button" class="quiet" onClick={() => attempt(makeTabAccount)}>Create an account in this tab</button>}
       {own && <Backup address={own.address} secret={own.key} />}
       {mayHoldKey.value && <Restore attempt={attempt} />}
       {unconnected.map((w) => <button key={w.id} type="button" class="quiet" onClick={() => attempt(() => use(w))}>Use {w.name}</button>)}
-      {wallets.value.length === 0 && payers.value.length === 0 && !mayHoldKey.value && <p class="hint">{link.value === 'none' ? 'On a public chain this page can only watch. It is no safe place for a key, and browser wallets need an aggregator.' : 'No wallet was found in this browser. Install one that signs Tempo transactions (type 0x76).'}</p>}
+      {wallets.value.length === 0 && payers.value.length === 0 && !mayHoldKey.value && <p class="hint">{link.value === 'none' ? 'On a public chain this page is read-only. It is not a safe place for a key, and browser wallets need an aggregator.' : 'No wallet was found in this browser. Install one that signs Tempo transactions (type 0x76).'}</p>}
       {atRisk.value && <p class="open-text" role="status">This browser cannot save the account. Back it up, or you will lose it when the tab closes.</p>}
       {problem.value && <p class="bad-text" role="alert">{problem.value}</p>}
     </div>

@@ -17,7 +17,7 @@ export function paidFor(r: PaymentRequest): string | null {
  */
 export function notePaid(r: PaymentRequest, id: string | null): void {
   if (keep(keyOf(r), id) || id === null || r.note !== '') return;
-  throw new Error('This browser keeps no site data, so the page could not stop you from paying this request twice. Allow site data, or enter the address and the amount yourself.');
+  throw new Error('This browser blocks site data, so the page could not stop you from paying this request twice. Allow site data, or enter the address and the amount yourself.');
 }
 
 /**

@@ -36,7 +36,7 @@ export function Result() {
 
 const lookOfSent = (p: PaymentView) => (failed(p) ? { title: 'Not paid', spoken: 'The payment failed.' }
   : overdue(p) ? { title: 'Overdue', spoken: OVERDUE }
-  : certified(p) ? { title: 'Paid', spoken: 'The payment is through.' } : { title: 'Sent', spoken: 'The payment is sent.' });
+  : certified(p) ? { title: 'Paid', spoken: 'The payment succeeded.' } : { title: 'Sent', spoken: 'The payment is sent.' });
 
 function Outcome({ s }: { s: Exclude<Sending, { state: 'idle' }> }) {
   if (s.state === 'busy') return <Notice title={s.doing} />;
@@ -71,8 +71,8 @@ function behindText(order: Ordered, first: PaymentView): string {
     return certified(first) ? 'You already made this payment, and it went through. Send it again only if you mean to pay twice.'
       : 'You already made this payment, and it is waiting for votes. It is still on its way: do not pay again.';
   }
-  return certified(first) ? 'An earlier payment had to go first. It is through now, so you can try again.'
-    : 'An earlier payment is still waiting for votes. Try again once it is through.';
+  return certified(first) ? 'An earlier payment had to go first. It is certified now, so you can try again.'
+    : 'An earlier payment is still waiting for votes. Try again once it is certified.';
 }
 
 type Sent = Extract<Sending, { state: 'sent' }>;

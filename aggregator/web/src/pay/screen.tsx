@@ -22,7 +22,7 @@ import { restoreLast, send, sending, type Order } from './send.ts';
 
 export function Pay() {
   const file = network.value;
-  return file ? <Paying file={file} /> : <><Title>Pay</Title><p class="empty">{link.value === 'lost' ? 'The aggregator does not answer.' : 'Waiting for the aggregator.'}</p></>;
+  return file ? <Paying file={file} /> : <><Title>Pay</Title><p class="empty">{link.value === 'lost' ? 'The aggregator is not responding.' : 'Waiting for the aggregator.'}</p></>;
 }
 
 function Paying({ file }: { file: NetworkJSON }) {
@@ -164,7 +164,7 @@ function ExitHint({ payer, payee }: { payer: string; payee: string }) {
   if (!told) return null;
   const exiting = told.new_account ? undefined : payments.value.get(told.tx_id ?? '')?.from;
   const waiting = told.new_account?.ready === false ? told.new_account.address.toLowerCase() : exiting;
-  if (payer.toLowerCase() === waiting) return <p class="hint">{nameOf(payer)} asked for an exit in the scene, and is getting a new account. The money will be there in a few blocks.</p>;
+  if (payer.toLowerCase() === waiting) return <p class="hint">{nameOf(payer)} requested an exit in the scene, and is getting a new account. The money will be there in a few blocks.</p>;
   if (![exiting, ...told.former_accounts].some((a) => a?.toLowerCase() === payee.toLowerCase())) return null;
   return <p class="hint">{nameOf(payee)} is taking this account out of the vault, and could not spend your money there.</p>;
 }
@@ -172,7 +172,7 @@ function ExitHint({ payer, payee }: { payer: string; payee: string }) {
 /** Why nothing can be sent. */
 function aloneText(): string {
   if (link.value === 'none') return tab.value && tab.value.state !== 'closed' ? 'This tab has not reached enough validators yet.' : 'This tab is not connected. Join under Network.';
-  return `The aggregator does not answer. ${tab.value ? 'This tab cannot reach enough validators either.' : 'You can pay again when it is back.'}`;
+  return `The aggregator is not responding. ${tab.value ? 'This tab cannot reach enough validators either.' : 'You can pay again when it is back.'}`;
 }
 
 function faultOf(to: string, payer: Payer | undefined): string | null {
@@ -202,7 +202,7 @@ function Holdings({ address, asset }: { address: string; asset: string }) {
   const balance = accounts.value.get(address.toLowerCase())?.balances.find((b) => b.asset.toLowerCase() === asset.toLowerCase());
   return (
     <Card title={`${nameOf(address)} has`}>
-      {!balance ? <p class="empty">{link.value === 'live' ? 'Asking the aggregator …' : 'Only the aggregator can ask the chain, and it does not answer.'}</p> : (
+      {!balance ? <p class="empty">{link.value === 'live' ? 'Asking the aggregator …' : 'Only the aggregator can read the chain, and it is not responding.'}</p> : (
         <>
           <p class="spendable"><span class="label">Spendable now</span><span data-testid="spendable"><Money units={BigInt(balance.spendable)} asset={asset} /></span></p>
           <Facts>
@@ -213,7 +213,7 @@ function Holdings({ address, asset }: { address: string; asset: string }) {
             <Fact name="Certified, coming in">+ <Money units={BigInt(balance.certified_in)} asset={asset} /></Fact>
             <Fact name="Certified, going out">− <Money units={BigInt(balance.certified_out)} asset={asset} /></Fact>
             <Fact name="As of final block">{balance.height}</Fact>
-            {link.value !== 'live' && <Fact name="Last updated"><span class="open-text">before the aggregator went quiet</span></Fact>}
+            {link.value !== 'live' && <Fact name="Last updated"><span class="open-text">before the aggregator stopped responding</span></Fact>}
             <Fact name="Address"><Hash value={address} label="address" /></Fact>
           </Facts>
         </>

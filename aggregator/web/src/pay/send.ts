@@ -66,7 +66,7 @@ export function restoreLast(): void {
     const { id, signed, envelope, ...last } = JSON.parse(sessionStorage.getItem(LAST) ?? '') as Last;
     const order = { ...last, amount: BigInt(last.amount), request: last.request === null ? null : parseRequest(last.request) };
     const handed = signed !== null && envelope !== null;
-    const unheard = `The page was reloaded before an answer came.${handed ? '' : ' Join under Network, so that this tab sends it again.'}`;
+    const unheard = `The page was reloaded before a response arrived.${handed ? '' : ' Join under Network, so that this tab sends it again.'}`;
     sending.value = { state: 'sent', order, id, explain: '', unheard };
     if (handed) void pursue(order, id, () => api.submit(signed, envelope, WAIT_MS));
   } catch {

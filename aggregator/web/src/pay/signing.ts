@@ -85,13 +85,13 @@ export function acceptSigned(checked: Checked, signed: string): Hex {
   const signedBy = (signature: Uint8Array) => network.parseTx(encode([new Raw(encodeEnvelope(envelope)), signature]));
   if (network.vault !== null) return withSignature(checked, signedBy(fromHex(signed.toLowerCase().replace(TEMPO_MARK, ''))));
   const raw = fromHex(signed.toLowerCase());
-  if (raw[0] !== 0x76) throw new Error(`the wallet returned a transaction of type 0x${(raw[0] ?? 0).toString(16).padStart(2, '0')}, not of Tempo's type 0x76`);
+  if (raw[0] !== 0x76) throw new Error(`the wallet returned a transaction of type 0x${(raw[0] ?? 0).toString(16).padStart(2, '0')} instead of Tempo's type 0x76`);
   const outer = Reader.of(raw.slice(1), 'transaction');
   let last: Uint8Array = new Uint8Array();
   while (outer.more) last = outer.raw();
   const signature = Reader.of(encode([new Raw(last)]), 'signature').bytes();
   const want = withSignature(checked, signedBy(signature));
-  if (want !== toHex(raw)) throw new Error('the wallet signed another transaction than this payment');
+  if (want !== toHex(raw)) throw new Error('the wallet signed a transaction that is not this payment');
   return want;
 }
 

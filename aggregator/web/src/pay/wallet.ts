@@ -48,9 +48,9 @@ export class WalletError extends Error {
 
 /** Asks for the wallet's account. */
 export async function connect(wallet: Wallet): Promise<string> {
-  const list = await ask(wallet, 'eth_requestAccounts', undefined, 'show an account');
+  const list = await ask(wallet, 'eth_requestAccounts', undefined, 'provide an account');
   const first: unknown = Array.isArray(list) ? list[0] : undefined;
-  if (typeof first !== 'string' || !/^0x[0-9a-fA-F]{40}$/.test(first)) throw new WalletError(`${wallet.name} showed no account.`, false);
+  if (typeof first !== 'string' || !/^0x[0-9a-fA-F]{40}$/.test(first)) throw new WalletError(`${wallet.name} provided no account.`, false);
   return first;
 }
 
@@ -77,7 +77,7 @@ export async function signPayment(wallet: Wallet, { method, params }: WalletRequ
 }
 
 function cannotSign(wallet: Wallet, why: string): WalletError {
-  return new WalletError(`${wallet.name} cannot sign Tempo transactions (type 0x76): ${why}. Use a wallet that knows Tempo, or another account.`, false);
+  return new WalletError(`${wallet.name} cannot sign Tempo transactions (type 0x76): ${why}. Use a wallet that supports Tempo, or another account.`, false);
 }
 
 /** Codes of EIP-1193 and JSON-RPC. */
@@ -90,7 +90,7 @@ export async function ask(wallet: Wallet, method: string, params: unknown, what:
     return await wallet.provider.request(params === undefined ? { method } : { method, params });
   } catch (cause) {
     const { code, message } = cause as { code?: unknown; message?: unknown };
-    const text = typeof message === 'string' ? message.slice(0, 200) : 'it did not say why';
+    const text = typeof message === 'string' ? message.slice(0, 200) : 'it gave no reason';
     if (code === DECLINED) throw new WalletError(`You declined in ${wallet.name}. Nothing was signed.`, true);
     if (method === 'eth_signTransaction') throw cannotSign(wallet, UNSUPPORTED.includes(Number(code)) ? `it answered “${text}”` : text);
     throw new WalletError(`${wallet.name} did not ${what}: ${text}`, false);

@@ -16,10 +16,10 @@ export const STAGES: Record<Stage, StageLook> = {
   QUEUED_ONCHAIN: { word: 'QUEUED', shape: '◆', tone: 'certified', meaning: 'It is certified and on its way to the chain.' },
   INCLUDED: { word: 'INCLUDED', shape: '■', tone: 'settled', meaning: 'It is in a block that is not final yet.' },
   FINALIZED: { word: 'FINALIZED', shape: '■■', tone: 'settled', meaning: 'It is in a final block.' },
-  REJECTED: { word: 'REJECTED', shape: '✕', tone: 'bad', meaning: 'Too many validators refused it, or it outlives the term of its committee.' },
+  REJECTED: { word: 'REJECTED', shape: '✕', tone: 'bad', meaning: 'Too many validators refused it, or it outlives its committee’s epoch.' },
   EXPIRED: { word: 'EXPIRED', shape: '⊘', tone: 'idle', meaning: 'It expired before it reached a block.' },
   FAILED: { word: 'FAILED', shape: '✕', tone: 'bad', meaning: 'It reached a block, but the transfer failed.' },
-  CONFLICTED: { word: 'CONFLICTED', shape: '✕', tone: 'bad', meaning: 'Another transaction took its place, or its money went elsewhere.' },
+  CONFLICTED: { word: 'CONFLICTED', shape: '✕', tone: 'bad', meaning: 'Another transaction used its slot, or its money went elsewhere.' },
 };
 
 const UNSEEN: StageLook = { word: 'SENT', shape: '○', tone: 'pending', meaning: 'No votes have come in yet.' };

@@ -18,7 +18,7 @@ const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 
 /** Why nobody can ever pay a request in a network; null if it is one of that network. */
 export function foreign(r: PaymentRequest, asked: Pick<Asked, 'network' | 'assets'>): string | null {
-  if (!same(r.network, asked.network)) return `It is for another network: it names the digest ${r.network}, this network’s is ${asked.network}.`;
+  if (!same(r.network, asked.network)) return `It is for another network: its network digest is ${r.network}, but this network’s is ${asked.network}.`;
   return asked.assets.some((a) => same(a, r.asset)) ? null : `It asks for a token that the network does not list: ${r.asset}.`;
 }
 
@@ -28,13 +28,13 @@ export function refusal(r: PaymentRequest, asked: Asked): string | null {
   if (why !== null) return why;
   if (same(r.payee, asked.account)) return 'An account cannot pay its own request. Choose another account.';
   if (r.expires === 0n) return null;
-  if (asked.chainTime !== null && asked.chainTime >= r.expires) return expired(r, 'by the time of the chain');
-  if (asked.clock >= r.expires) return expired(r, 'by the network’s clock');
+  if (asked.chainTime !== null && asked.chainTime >= r.expires) return expired(r, 'according to chain time');
+  if (asked.clock >= r.expires) return expired(r, 'according to the network’s clock');
   return null;
 }
 
 function expired(r: PaymentRequest, clock: string): string {
-  return `It has expired, ${clock}: it was good until ${untilText(r)}. Ask the payee for a new one.`;
+  return `It has expired ${clock}: it was valid until ${untilText(r)}. Ask the payee for a new one.`;
 }
 
 /** Until when a request is good. */

@@ -73,8 +73,8 @@ test('a payer refuses what is not meant for it, with the reason', () => {
     [{ network: other }, new RegExp(`another network.*${r.network}.*${other}`)],
     [{ account: r.payee.toLowerCase() }, /its own request/],
     [{ assets: ['0x20C0000000000000000000000000000000000009'] }, /does not list: 0x20C0/],
-    [{ chainTime: 2000n }, /expired, by the time of the chain/],
-    [{ clock: 2000n }, /expired, by the network’s clock/],
+    [{ chainTime: 2000n }, /expired according to chain time/],
+    [{ clock: 2000n }, /expired according to the network’s clock/],
   ] as const) assert.match(refusal(r, { ...asked, ...change }) ?? '', says);
   assert.equal(refusal({ ...r, expires: 0n }, { ...asked, clock: 1n << 40n }), null, 'it is good without an end');
 });

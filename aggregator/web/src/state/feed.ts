@@ -193,7 +193,7 @@ export class Feed {
       void this.#catchUp(page.payments, current);
     } catch (problem) {
       if (!current()) return;
-      store.loadProblem.value = problem instanceof api.APIError && problem.status !== 0 ? `Its last answer was “${problem.message}”.` : null;
+      store.loadProblem.value = problem instanceof api.APIError && problem.status !== 0 ? `Its last response was “${problem.message}”.` : null;
       store.link.value = 'lost';
       this.#timer = setTimeout(() => void this.#load(), this.#retry);
       this.#retry = Math.min(this.#retry * 2, MAX_RETRY_MS);

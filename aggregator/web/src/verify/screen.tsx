@@ -46,7 +46,7 @@ export function Verify() {
         {network.value && committee.value ? (
           <>
             <p>The committees in the network file that {link.value === 'none' ? 'you opened' : 'this page got from its aggregator'}. The current one is epoch {committee.value.epoch}, <Hash value={committee.value.id} label="committee id" />, and needs a voting weight of {committee.value.threshold} of {committee.value.total}. Compare it with <code>allegro committee show</code>.</p>
-            <p>{link.value === 'none' ? 'These checks are only as trustworthy as whoever gave you this page.' : 'The page came from the aggregator too.'} For an independent check, run <code>allegro qc verify qc.json --network network.toml</code>.</p>
+            <p>{link.value === 'none' ? 'These checks are only as trustworthy as the source of this page.' : 'The page came from the aggregator too.'} For an independent check, run <code>allegro qc verify qc.json --network network.toml</code>.</p>
           </>
         ) : <p class="empty">The network file has not been loaded yet.</p>}
       </Card>
