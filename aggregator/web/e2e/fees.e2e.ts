@@ -23,7 +23,7 @@ function memoryJournal(): Journal {
   const entries = new Map<string, string>();
   return {
     get: (name) => Promise.resolve(entries.get(name)),
-    add: (name, text) => Promise.resolve(entries.get(name) ?? entries.set(name, text).get(name)!),
+    add: (name, text) => Promise.resolve(entries.get(name) ?? entries.set(name, text).get(name) ?? text),
   };
 }
 
@@ -45,7 +45,7 @@ for (const kind of ['ordinary', 'vault'] as const) {
     const { base, surcharge } = aggregator.fees();
     assert.ok(base > 0n && surcharge > 0n);
     const accounts = await demo.accounts();
-    const [bob, carol] = ['bob', 'carol'].map((name) => accounts.find((a) => a.name === name)!);
+    const [bob, carol] = ['bob', 'carol'].map((name) => accounts.find((a) => a.name === name) ?? assert.fail(`no account ${name}`));
     assert.ok(bob && carol);
     const { page, context, faults } = await visit(browser, 'about:blank');
     await addWallet(context, 'Good', bob.private_key as Hex, 'signs');

@@ -34,5 +34,6 @@ export function deadlineOf({ tx: { envelope: e }, committee }: QC, known: Commit
   if (!deadlineComplete) unknown.push('closure');
   if (committee === known.committees.at(-1)) unknown.push('committee_change');
   const end = known.endOf(committee);
+  // biome-ignore lint/complexity/useMathMinMax: Math.min does not accept bigints
   return { deadline: e.validBefore < end ? e.validBefore : end, deadlineComplete, unknown, caveats: unknown.map((name) => caveats[name]) };
 }

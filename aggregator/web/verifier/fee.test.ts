@@ -74,8 +74,8 @@ for (const [kind, v] of Object.entries(vectors)) {
 
 test('an ordinary network adopts fees by a succession', () => {
   const v = vectors.ordinary;
-  const before = committeeOf((golden('vectors.json') as { committees: CommitteeVector[] }).committees[0]!);
-  const { committee } = parseSuccession(before, fromHex(v.change!.succession));
+  const before = committeeOf((golden('vectors.json') as { committees: CommitteeVector[] }).committees[0] ?? assert.fail('no committee'));
+  const { committee } = parseSuccession(before, fromHex(v.change?.succession ?? assert.fail('no succession')));
   assert.deepEqual([committee.id, committee.fees, committee.feeRecipients], [v.successor, { base: BigInt(v.fee), surcharge: BigInt(v.surcharge) }, v.sponsors]);
 });
 
@@ -99,7 +99,7 @@ test('a fee is refused where the chain cannot collect it, and if the debit is to
 });
 
 test('network files with impossible fees or vault versions are refused', () => {
-  const changed = ({ file }: World, chain: object, committee: object): NetworkJSON => ({ ...file, chain: { ...file.chain, ...chain }, committee: [{ ...file.committee[0]!, ...committee }] });
+  const changed = ({ file }: World, chain: object, committee: object): NetworkJSON => ({ ...file, chain: { ...file.chain, ...chain }, committee: [{ ...(file.committee[0] ?? assert.fail('no committee')), ...committee }] });
   for (const [file, text] of [
     [changed(new World(2, vault), {}, { fee: '1' }), /version 2 vault/], [changed(new World(2), {}, { surcharge: '1' }), /gas limit of at least/],
     [changed(new World(2, vault, fees), {}, { fee: String(1n << 64n) }), /below 2\^64/], [changed(new World(2), { vault_version: 2 }, {}), /requires lane vault/],

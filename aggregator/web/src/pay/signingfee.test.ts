@@ -47,7 +47,7 @@ test('a browser wallet is shown the fee as typed data of version 2', () => {
   const w = new World(2, vault, fees);
   const { plan, order } = planned(w, 3_000n);
   const typed = JSON.parse(String(walletRequest(check(plan, order, w.file)).params[1])) as TypedDataDefinition;
-  assert.deepEqual([typed.domain?.version, typed.message['fee'], hashTypedData(typed)], ['2', '3000', plan.tx_id]);
+  assert.deepEqual([typed.domain?.version, typed.message.fee, hashTypedData(typed)], ['2', '3000', plan.tx_id]);
 });
 
 test('in ordinary accounts a browser wallet and viem get the fee as a second call', async () => {
@@ -55,9 +55,9 @@ test('in ordinary accounts a browser wallet and viem get the fee as a second cal
   const { plan, order } = planned(w, 3_000n);
   const checked = check(plan, order, w.file);
   const { calls } = walletRequest(checked).params[0] as { calls: { to: Hex; data: Hex }[] };
-  const { functionName, args } = decodeFunctionData({ abi: erc20Abi, data: calls[1]!.data });
-  const home = w.committee.members[w.lane('me').home(w.committee)]!;
-  const { sponsor } = w.file.committee[0]!.member.find((m) => m.key === home.key)!;
+  const { functionName, args } = decodeFunctionData({ abi: erc20Abi, data: calls[1]?.data ?? assert.fail('no second call') });
+  const home = w.committee.members[w.lane('me').home(w.committee)] ?? assert.fail('no home validator');
+  const { sponsor } = w.file.committee[0]?.member.find((m) => m.key === home.key) ?? assert.fail('no such member');
   assert.deepEqual([calls.map((c) => c.to), functionName, String(args[0]).toLowerCase(), args[1]], [[asset, asset], 'transfer', sponsor, 3_000n]);
   assert.equal(await signWithViem(plan, order, w.file, privateKeyToAccount(toHex(key('me')))), sign(checked, key('me')));
 });
