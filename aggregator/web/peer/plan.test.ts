@@ -201,7 +201,7 @@ test('a refused payment frees its slot when it has expired', () => {
 test('a slot is not signed whose payment is unknown while a later one is known', () => {
   const board = scene();
   board.addTx(w.tx('me', { amount: 1n, seq: 1n, prev: `0x${'12'.repeat(32)}` }));
-  assert.throws(() => plan(board, 1n, { confirmed: '9' }), /payment at slot 0 is not known here/);
+  assert.throws(() => plan(board, 1n, { confirmed: '9' }), /payment at slot 0 is unknown to this tab/);
 });
 
 test('spendable is what the next payment can be, and not a unit more', () => {

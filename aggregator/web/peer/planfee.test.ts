@@ -59,7 +59,7 @@ test('funds must cover amount plus fee, and a credit brings its amount without i
   s.certify('me', { amount: 40n, fee: 13n });
   assert.equal(spendableOf(s.w.network, s.board, s.payer), 47n);
   assert.deepEqual(s.plan(34n).parents, []);
-  assert.throws(() => s.plan(35n), { code: 'INSUFFICIENT_FUNDS', message: /47 units .* needs 48$/ });
+  assert.throws(() => s.plan(35n), { code: 'INSUFFICIENT_FUNDS', message: /47 units .* needs 48 units$/ });
   const credit = s.certify('other', { recipient: me, amount: 1n, fee: 13n });
   assert.deepEqual(s.plan(35n).parents, [credit.id]);
   assert.throws(() => s.plan(36n), { code: 'INSUFFICIENT_FUNDS' });

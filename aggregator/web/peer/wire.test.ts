@@ -128,7 +128,7 @@ test('hello: network files are of one network if no part differs that both have'
   assert.equal(differenceOf(w.network, new Map([['file', other.digest], ...own, ['committee/2', zeros], ['vaults', zeros]])), null);
   assert.match(differenceOf(w.network, new Map([['file', other.digest], ...other.parts]))!, /differs in committee\/1$/);
   assert.match(differenceOf(w.network, new Map([['file', other.digest], ['vaults', zeros]]))!, /its digest is 0x/);
-  assert.match(differenceOf(w.network, new Map())!, /is not told, ours 0x/);
+  assert.match(differenceOf(w.network, new Map())!, /is unknown, and ours is 0x/);
 });
 
 test('submit: an answer counts whole or not at all', () => {

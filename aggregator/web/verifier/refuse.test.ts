@@ -122,7 +122,7 @@ test('network: the golden digest, and what is no network', () => {
   for (const [wrong, text] of [
     [spoil((f) => { f.digest = `0x${'00'.repeat(32)}`; }), /digest/], [spoil((f) => { f.committee = []; }), /no committee/],
     [spoil((f) => { f.asset = []; }), /no asset/], [spoil((f) => { f.chain.id = -1; }), /chain.id/], [spoil((f) => { f.chain.id = '01'; }), /chain.id/],
-    [spoil((f) => { f.committee[0]!.member[0]!.key = '0x12'; }), /member.key/], [spoil((f) => { f.committee[0]!.member[0]!.weight = 0; }), /weighs 0/],
+    [spoil((f) => { f.committee[0]!.member[0]!.key = '0x12'; }), /member.key/], [spoil((f) => { f.committee[0]!.member[0]!.weight = 0; }), /has weight 0/],
     [spoil((f) => { f.committee[0]!.member.push(f.committee[0]!.member[0]!); }), /not in ascending order of keys/], [spoil((f) => { f.committee.reverse(); }), /must come after/],
     [spoil((f) => { f.chain.lane = 'x'; }), /chain.lane/], [spoil((f) => { f.limits.min_settle_seconds = 0; }), /min_settle/],
   ] as const) {

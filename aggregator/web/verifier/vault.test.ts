@@ -133,7 +133,7 @@ test('committees that no vault can have', () => {
   for (const [vault, of, text] of [
     [null, members, /a vault is required with/], [`0x${'00'.repeat(20)}`, members, /requires an address/], [vectors.vault, second({ nodeKey: zeros }), /not the address/],
     [vectors.vault, second({ nodeKey: `0x01${vectors.voter.slice(4)}` }), /not the address/], [vectors.vault, second({ nodeKey: vectors.voter }), /as another member/],
-    [vectors.vault, second({ weight: 1n << 32n }), /less than 2\^32/],
+    [vectors.vault, second({ weight: 1n << 32n }), /below 2\^32/],
   ] as const) {
     assert.throws(() => vaultOf(vault, of), text);
   }
@@ -146,8 +146,8 @@ test('a succession in a vault needs both signatures of each member, and the same
   assert.deepEqual([committee.id, committee.vault, seats.length], [vectors.change.after.id, vectors.vault, committee.members.length]);
   const changed = (at: number) => () => parseSuccession(c, flipped(raw, 8 * at));
   const placeOf = (part: Hex) => Buffer.from(raw).indexOf(fromHex(part));
-  assert.throws(changed(raw.length - 1), /member 2 for the vault does not verify/);
-  assert.throws(changed(raw.length - 70), /member 2 does not verify/);
-  assert.throws(changed(placeOf(seats[0]!.sponsor)), /member 0 does not verify/);
+  assert.throws(changed(raw.length - 1), /validator 2 for the vault does not verify/);
+  assert.throws(changed(raw.length - 70), /validator 2 does not verify/);
+  assert.throws(changed(placeOf(seats[0]!.sponsor)), /validator 0 does not verify/);
   assert.throws(changed(placeOf(vectors.vault)), /its vault is/);
 });

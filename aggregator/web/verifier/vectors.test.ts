@@ -137,7 +137,7 @@ test('a committee that another one has followed, and one that says anything else
   }
   const r = Reader.of(raw, 'succession');
   const [content, words] = [new Raw(r.raw()), r.all(9, (word) => new Raw(word.raw()))];
-  assert.throws(() => parseSuccession(before, encode([content, words.slice(0, 2)])), /weighs 4 of 8, the quorum is 6/);
+  assert.throws(() => parseSuccession(before, encode([content, words.slice(0, 2)])), /has weight 4 of 8, but the quorum is 6/);
   assert.throws(() => parseSuccession(before, encode([content, [...words.slice(0, 2), words[1]!]])), /not in strictly ascending/);
   assert.throws(() => parseSuccession(after, raw), { code: 'WRONG_COMMITTEE' });
 });

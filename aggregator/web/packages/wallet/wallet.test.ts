@@ -92,7 +92,7 @@ test('a wrong order, plan or key signs nothing', async (t) => {
   const s = await scene(t);
   const wallet = new Wallet(s.aggregator, { address: accountOf(key('alice')), sign: () => assert.fail('signed') }, s.journal);
   for (const [change, want] of [
-    [{ key: '' }, /key: want/], [{ amount: 2.5 as never }, /bigint/], [{ amount: 0n }, /above zero/], [{ asset: 'EUR' }, /want USD/],
+    [{ key: '' }, /key must be/], [{ amount: 2.5 as never }, /bigint/], [{ amount: 0n }, /above zero/], [{ asset: 'EUR' }, /use one of USD/],
     [{ to: 'carol' }, /40 hex/], [{ to: '0x17605184E34932aCeB2f404573FDFe7B831C54A8' }, /checksum/],
   ] as const) await assert.rejects(wallet.pay({ ...order, ...change }), want);
   for (s.plan of [{ amount: 6n }, { recipient: accountOf(key('mallory')) }, { validBefore: 1_000_000n }]) await assert.rejects(wallet.pay(order), /nothing was signed/);

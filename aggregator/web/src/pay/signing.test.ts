@@ -50,7 +50,7 @@ test('in a vault a passkey signs the tx id', () => {
 });
 
 test('in a vault a plan that takes the money out, or names a fee, is not signed', () => {
-  assert.throws(() => check(planOf({ payout: true }).plan, order, w.file), /payout is true, the order says false/);
+  assert.throws(() => check(planOf({ payout: true }).plan, order, w.file), /payout is true, but the order has false/);
   const { tx, plan } = planOf();
   const envelope = toHex(encodeEnvelope({ ...tx.envelope, maxFee: 1n }));
   assert.throws(() => check({ ...plan, envelope }, order, w.file), /a fee of 1, which the network file does not list/);

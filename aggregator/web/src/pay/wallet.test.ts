@@ -41,5 +41,5 @@ test('an account is an address', async () => {
   const address = `0x${'aB'.repeat(20)}`;
   assert.equal(await connect(walletOf(() => [address])), address);
   await assert.rejects(connect(walletOf(() => [])), /provided no account/);
-  await assert.rejects(connect(throwing(-32002, 'already pending')), /did not show an account: already pending/);
+  await assert.rejects(connect(throwing(-32002, 'already pending')), /did not provide an account: already pending/);
 });
