@@ -132,6 +132,9 @@ func New(cfg Config) (*Aggregator, error) {
 		return nil, err
 	}
 	a.relay = relay.New(relay.Config{Rules: cfg.Rules, Replica: a.Replica(), Node: a.Node(), Chain: cfg.Chain, Now: cfg.Now, Archive: a.archive, Lanes: cfg.Chain})
+	if err := a.relay.Err(); err != nil {
+		return nil, fmt.Errorf("aggregator: %w", err)
+	}
 	a.registerHealth()
 	return a, nil
 }

@@ -60,6 +60,9 @@ func New(cfg Config) *Relay {
 	}
 }
 
+// Err returns an error that names the missing method if [Config.Chain] lacks a capability that the network requires.
+func (r *Relay) Err() error { return r.planner.Err() }
+
 // Pin moves to a newer finalized block; see [planner.Planner.Pin].
 func (r *Relay) Pin(block fastpay.Block, touched []common.Address, policiesChanged bool, seen time.Time) {
 	r.planner.Pin(block, touched, policiesChanged, seen)
