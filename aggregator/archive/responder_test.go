@@ -38,23 +38,23 @@ func TestPastIsAnsweredFromTheArchive(t *testing.T) {
 		}
 		items := ask(p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: append([]fastpay.ID{{1}}, ids...)}).Items
 		require.Len(t, items, len(ids))
-		var told []fastpay.ID
+		var got []fastpay.ID
 		for _, item := range items {
-			told = append(told, item.Tx.ID())
+			got = append(got, item.Tx.ID())
 			require.Len(t, item.Certificates, 2)
 			require.Equal(t, fastpay.StageFinalized, item.Stage)
 		}
-		require.ElementsMatch(t, ids, told)
+		require.ElementsMatch(t, ids, got)
 
-		told = nil
+		got = nil
 		req := p2p.SyncRequest{Kind: p2p.SyncAccount, Account: common.HexToAddress("0xb0b"), Limit: 2}
 		for more := true; more; {
 			resp := ask(req)
 			for _, item := range resp.Items {
-				told = append(told, item.Tx.ID())
+				got = append(got, item.Tx.ID())
 			}
 			req.Cursor, more = resp.Next, resp.More
 		}
-		require.ElementsMatch(t, ids, told)
+		require.ElementsMatch(t, ids, got)
 	})
 }

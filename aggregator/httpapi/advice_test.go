@@ -18,16 +18,16 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 	f.pay(alice, bob)
 	v := serveFakes(t, f)
 	for _, tt := range []struct{ wrong, says, right string }{
-		{"payments?adress=" + bob.Hex(), "want limit, cursor, address", "payments?address=" + bob.Hex()},
+		{"payments?adress=" + bob.Hex(), "expected limit, cursor, address", "payments?address=" + bob.Hex()},
 		{"payments?address=", "give it a value or leave it out", "payments"},
-		{"payments?limit=1&limit=2", "want it once", "payments?limit=2"},
-		{"payments?limit=201", "want a number from 1 to 200", "payments?limit=200"},
-		{"payments?cursor=next", "take next_cursor of the page before", "payments?cursor=AAAAAAAAAAE"},
+		{"payments?limit=1&limit=2", "may appear only once", "payments?limit=2"},
+		{"payments?limit=201", "must be a number from 1 to 200", "payments?limit=200"},
+		{"payments?cursor=next", "use next_cursor of the previous page", "payments?cursor=AAAAAAAAAAE"},
 		{"payments?since=yesterday", "want one like 2026-12-24, in UTC", "payments?since=2026-12-24"},
 		{"payments?since=2026-12-24T18:30", "or 2026-12-24T18:30:00+01:00", "payments?since=2026-12-24T18:30:00%2B01:00"},
 		{"payments?address=" + strings.Repeat("1", 40), "want 0x and 40 hex digits", "payments?address=0x" + strings.Repeat("1", 40)},
-		{"payments/1", "want 0x and 64 hex digits", "payments/0x" + strings.Repeat("0", 63) + "1"},
-		{"network?asset=pathUSD", "there are none here", "network"},
+		{"payments/1", "expected 0x and 64 hex digits", "payments/0x" + strings.Repeat("0", 63) + "1"},
+		{"network?asset=pathUSD", "this route takes none", "network"},
 	} {
 		doc := requireError(t, v.get("/api/v1/"+tt.wrong), http.StatusBadRequest, httpapi.BadRequest)
 		require.Contains(t, doc["error"], tt.says, tt.wrong)
@@ -55,7 +55,7 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 		{"amount", "1e6", "1000000", "want decimal digits"},
 		{"asset", "DOGE", "pathUSD", "which lists pathUSD"},
 		{"parents", "none", []string{}, `expected \"auto\" or a list of tx ids`},
-		{"parents", []string{"0x1"}, "auto", "want 0x and 64 hex digits"},
+		{"parents", []string{"0x1"}, "auto", "expected 0x and 64 hex digits"},
 	} {
 		status, text := order(map[string]any{tt.key: tt.wrong})
 		require.Equal(t, http.StatusBadRequest, status, text)

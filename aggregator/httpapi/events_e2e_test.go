@@ -14,14 +14,13 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// TestAThousandIdleReaders: each is told what happens, one more than there are places for
-// is told so, and all streams end with the server.
+// Every client receives the events, one beyond the limit is refused, and all streams end with the server.
 func TestAThousandIdleReaders(t *testing.T) {
 	const readers = 1_000
 	inBubble(t, func(f *fakes) { f.config.Limits.Streams, f.config.Limits.Burst = readers, 2*readers }, func(t *testing.T, f *fakes, v *served) {
 		streams := make([]*reader, readers)
 		var g errgroup.Group
-		var alive, told atomic.Int64
+		var alive, delivered atomic.Int64
 		for i := range streams {
 			r := v.stream("/api/v1/events?types=payment", nil)
 			r.begin()
@@ -31,7 +30,7 @@ func TestAThousandIdleReaders(t *testing.T) {
 					if lines[0] == ": alive" {
 						alive.Add(1)
 					} else {
-						told.Add(1)
+						delivered.Add(1)
 					}
 				}
 				return nil
@@ -48,7 +47,7 @@ func TestAThousandIdleReaders(t *testing.T) {
 		require.Equal(t, int64(4*readers), alive.Load())
 		f.pay(alice, bob)
 		synctest.Wait()
-		require.Equal(t, int64(readers), told.Load())
+		require.Equal(t, int64(readers), delivered.Load())
 
 		streams[0].close()
 		synctest.Wait()

@@ -86,7 +86,7 @@ func TestOnlyListedOriginsReadAndWrite(t *testing.T) {
 		doc := requireError(t, v.do(http.MethodPost, path, "{}", other), http.StatusForbidden, httpapi.WrongOrigin)
 		require.Contains(t, doc["hint"], "list the origin in aggregator.cors")
 		doc = requireError(t, v.do(http.MethodPost, path, "{}", header("Origin", "null")), http.StatusForbidden, httpapi.WrongOrigin)
-		require.Contains(t, doc["hint"], "let a web server serve it", "null cannot be listed")
+		require.Contains(t, doc["hint"], "serve it from a web server", "null cannot be listed")
 		require.NotEqual(t, http.StatusForbidden, v.do(http.MethodPost, path, "{}", listed).StatusCode)
 		require.NotEqual(t, http.StatusForbidden, v.do(http.MethodPost, path, "{}", header("Origin", "http://localhost:8080")).StatusCode)
 		require.NotEqual(t, http.StatusForbidden, v.do(http.MethodPost, path, "{}", nil).StatusCode)

@@ -60,8 +60,7 @@ func TestWhoCrashesPaysOnce(t *testing.T) {
 	})
 }
 
-// TestAPaymentWithoutAVoteIsSubmittedAgain: its payer learns that the validators have refused it
-// so far, and that there is nothing new to sign.
+// The response shows that the payment has no votes yet and that there is nothing new to sign.
 func TestAPaymentWithoutAVoteIsSubmittedAgain(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		order := w.order("alice", "bob", 15)

@@ -31,7 +31,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			return o
 		}
 		raw := func(text string) map[string]any { return map[string]any{"signed_tx": text} }
-		beside := func(key string, value any) map[string]any {
+		withField := func(key string, value any) map[string]any {
 			return map[string]any{"signed_tx": w.sign("alice", good), "envelope": hexText(good.Encode()), key: value}
 		}
 		eip1559 := "0x02" + strings.Repeat("c0", 40)
@@ -52,9 +52,9 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			code       fastpay.Code // empty for BAD_REQUEST
 			text       string
 		}{
-			{"no hex", submit, raw("0xzz"), fastpay.InvalidFormat, "signed_tx is no hex"},
-			{"half a byte", submit, raw("0x766"), fastpay.InvalidFormat, "signed_tx is no hex"},
-			{"nothing", submit, raw("0x"), fastpay.InvalidFormat, "signed_tx is no hex"},
+			{"no hex", submit, raw("0xzz"), fastpay.InvalidFormat, "signed_tx is not hex"},
+			{"half a byte", submit, raw("0x766"), fastpay.InvalidFormat, "signed_tx is not hex"},
+			{"nothing", submit, raw("0x"), fastpay.InvalidFormat, "signed_tx is not hex"},
 			{"no transaction", submit, raw("0x76c0"), fastpay.InvalidFormat, "signed_tx"},
 			{"another type", submit, raw(eip1559), fastpay.NotPaymentTx, "type 0x02"},
 			{"with a line end, as programs print hex", submit, raw(eip1559 + "\n"), fastpay.NotPaymentTx, "type 0x02"},
@@ -62,19 +62,19 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			{"another transaction", submit, map[string]any{"signed_tx": hexText(wrongGas.Encode()), "envelope": hexText(good.Encode())}, fastpay.NotPaymentTx, "does not match the envelope"},
 			{"another's memo", submit, raw(w.sign("alice", with(func(e *fastpay.Envelope) { e.Note = common.Hash{1} }))), fastpay.NotPaymentTx, "send the envelope together with signed_tx"},
 			{"another's envelope", submit, map[string]any{"signed_tx": w.sign("alice", good), "envelope": hexText(ptr(with(func(e *fastpay.Envelope) { e.Note = common.Hash{1} })).Encode())}, fastpay.NotPaymentTx, "send the envelope that was signed"},
-			{"a malformed envelope", submit, beside("envelope", "0xc0"), fastpay.InvalidFormat, "envelope is not canonical"},
-			{"an envelope that is not hex", submit, beside("envelope", "0x1"), fastpay.InvalidFormat, "envelope is no hex"},
-			{"another signer", submit, map[string]any{"signed_tx": w.sign("bob", good), "envelope": hexText(good.Encode())}, fastpay.InvalidFormat, "signature is of"},
-			{"another parent", submit, beside("parent_qc_hash", common.Hash{1}.Hex()), fastpay.InvalidParentQC, "does not cite"},
-			{"a malformed parent", submit, beside("parent_qc_hash", "0x01"), "", "parent_qc_hash"},
-			{"another expiry", submit, beside("expiry", good.ValidBefore+1), "", "expiry"},
-			{"a long request id", submit, beside("client_request_id", strings.Repeat("x", 129)), "", "client_request_id"},
+			{"a malformed envelope", submit, withField("envelope", "0xc0"), fastpay.InvalidFormat, "envelope is not canonical"},
+			{"an envelope that is not hex", submit, withField("envelope", "0x1"), fastpay.InvalidFormat, "envelope is not hex"},
+			{"another signer", submit, map[string]any{"signed_tx": w.sign("bob", good), "envelope": hexText(good.Encode())}, fastpay.InvalidFormat, "signature is from"},
+			{"another parent", submit, withField("parent_qc_hash", common.Hash{1}.Hex()), fastpay.InvalidParentQC, "does not cite"},
+			{"a malformed parent", submit, withField("parent_qc_hash", "0x01"), "", "parent_qc_hash"},
+			{"another expiry", submit, withField("expiry", good.ValidBefore+1), "", "expiry"},
+			{"a long request id", submit, withField("client_request_id", strings.Repeat("x", 129)), "", "client_request_id"},
 			{"another wait", submit + "?wait=included", raw("0x76"), "", "wait"},
 			{"too long a wait", submit + "?wait=certified&timeout_ms=30001", raw("0x76"), "", "timeout_ms"},
 			{"no payer", prepare, order("from", "alice"), "", "from"},
 			{"a payee with a typing error", prepare, order("to", strings.Replace(w.address("bob").Hex(), "a", "b", 1)), "", "to"},
 			{"an unknown asset", prepare, order("asset", "DOGE"), "", "which lists pathUSD"},
-			{"an amount in tokens", prepare, order("amount", "1.5"), "", `amount "1.5" is no number of token units: for 1.50 pathUSD write 1500000`},
+			{"an amount in tokens", prepare, order("amount", "1.5"), "", `amount "1.5" is not a number of token units: for 1.50 pathUSD write 1500000`},
 			{"a malformed amount", prepare, order("amount", "1e6"), "", "want decimal digits"},
 			{"amount 0", prepare, order("amount", "0"), fastpay.InvalidFormat, "amount is 0"},
 			{"to oneself", prepare, order("to", w.address("alice").Hex()), fastpay.InvalidFormat, "is the sender"},
@@ -143,14 +143,14 @@ func TestAQueryIsUnderstoodOrRefused(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		bob := w.address("bob").Hex()
 		for query, want := range map[string]string{
-			"payments?adress=" + bob:                        `query parameter "adress" is unknown: want limit, cursor, address, stage`,
+			"payments?adress=" + bob:                        `query parameter "adress" is unknown: expected limit, cursor, address, stage`,
 			"payments?address=":                             "query parameter address is empty: give it a value or leave it out",
 			"payments?address":                              "query parameter address is empty",
-			"payments?address=" + bob + "&address=" + bob:   "query parameter address stands there 2 times",
+			"payments?address=" + bob + "&address=" + bob:   "query parameter address appears 2 times",
 			"payments?address=" + bob + ";limit=1":          "the query cannot be read",
-			"events?type=payment":                           `query parameter "type" is unknown: want types, address, since`,
-			"network?asset=pathUSD":                         `query parameter "asset" is unknown: there are none here`,
-			"payments/" + common.Hash{1}.Hex() + "/qc?deep": `query parameter "deep" is unknown: want depth`,
+			"events?type=payment":                           `query parameter "type" is unknown: expected types, address, since`,
+			"network?asset=pathUSD":                         `query parameter "asset" is unknown: this route takes none`,
+			"payments/" + common.Hash{1}.Hex() + "/qc?deep": `query parameter "deep" is unknown: expected depth`,
 		} {
 			require.Contains(t, requireError(t, w.get("/api/v1/"+query), http.StatusBadRequest, httpapi.BadRequest)["error"], want, query)
 		}

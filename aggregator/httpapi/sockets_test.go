@@ -45,16 +45,16 @@ func TestAThousandIdleReadersOnSockets(t *testing.T) {
 	require.Equal(t, float64(readers), f.counter(t, "allegro_sse_clients", ""))
 	require.Equal(t, http.StatusOK, v.get("/healthz").StatusCode)
 
-	told := make([][]string, readers)
+	got := make([][]string, readers)
 	f.pay(alice, bob)
 	for i, r := range streams {
 		reading.Go(func() error {
-			told[i] = r.block()
+			got[i] = r.block()
 			return nil
 		})
 	}
 	require.NoError(t, reading.Wait())
-	for _, lines := range told {
+	for _, lines := range got {
 		require.Len(t, lines, 3)
 		require.Equal(t, "event: payment", lines[1])
 	}

@@ -45,8 +45,8 @@ func TestPayingInAVault(t *testing.T) {
 		again, _ := plan()
 		require.Equal(t, doc.TxID, again.TxID)
 		require.Equal(t, "FINALIZED", *again.Stage)
-		var told document.Payment
-		require.NoError(t, json.Unmarshal(w.get("/api/v1/payments/"+tx.ID().Hex()).body, &told))
-		require.Equal(t, "final", told.Guarantee)
+		var got document.Payment
+		require.NoError(t, json.Unmarshal(w.get("/api/v1/payments/"+tx.ID().Hex()).body, &got))
+		require.Equal(t, "final", got.Guarantee)
 	}, func(cfg *testnet.Config) { cfg.Lane = netfile.VaultLane })
 }

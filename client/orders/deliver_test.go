@@ -42,11 +42,11 @@ type killer struct {
 	moments []moment
 }
 
-func (k *killer) strike(told []string) {
+func (k *killer) strike(delivered []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, unsynced := range []int{0, 100} { // a power loss, and a killed process
-		k.moments = append(k.moments, moment{k.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: unsynced, RNG: rand.New(rand.NewPCG(1, 1))}), told})
+		k.moments = append(k.moments, moment{k.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: unsynced, RNG: rand.New(rand.NewPCG(1, 1))}), delivered})
 	}
 }
 
@@ -288,7 +288,7 @@ func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
 	})
 }
 
-// TestBusyReceiverIsLeftAlone for as long as it asks, but the wait is bounded.
+// A receiver's requested delay is honored, up to a bound.
 func TestBusyReceiverIsLeftAlone(t *testing.T) {
 	for asked, kept := range map[time.Duration]time.Duration{20 * time.Minute: 20 * time.Minute, 1e6 * time.Hour: time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
@@ -296,7 +296,7 @@ func TestBusyReceiverIsLeftAlone(t *testing.T) {
 			var attempts atomic.Int64
 			r.setRefuse(func(fastpay.ID, orders.Message) error {
 				attempts.Add(1)
-				return fmt.Errorf("told: %w", &orders.BusyError{Err: errDown, After: asked})
+				return fmt.Errorf("delivered: %w", &orders.BusyError{Err: errDown, After: asked})
 			})
 			s := w.start(r)
 			s.block(0)

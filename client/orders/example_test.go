@@ -20,13 +20,13 @@ import (
 func ExampleDelivererFunc() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	told := make(chan orders.Document, 2)
+	delivered := make(chan orders.Document, 2)
 	deliverer := orders.DelivererFunc(func(_ context.Context, _ fastpay.ID, m orders.Message) error {
 		var d orders.Document
 		if err := json.Unmarshal(m.Body, &d); err != nil {
 			return err // the message is retried later
 		}
-		told <- d
+		delivered <- d
 		return nil
 	})
 
@@ -62,7 +62,7 @@ func ExampleDelivererFunc() {
 	}
 	for range 2 {
 		select {
-		case d := <-told:
+		case d := <-delivered:
 			fmt.Println(d.Kind, d.Amount, "units by", d.Reason, "with a QC:", d.QC != nil)
 		case <-ctx.Done():
 			fmt.Println(ctx.Err())

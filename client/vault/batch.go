@@ -18,7 +18,7 @@ import (
 
 const (
 	// batchGas is the initial gas limit of a batch. All contract calls of a block share 30,000,000 gas, and a block includes
-	// a call only if its whole limit fits beside the others.
+	// a call only if its whole limit fits in addition to the others.
 	batchGas = vaultlist.DefaultMaxGas
 	// tipDoublings is how often the tip is doubled after a batch that no block included.
 	tipDoublings = 2

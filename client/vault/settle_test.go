@@ -30,12 +30,12 @@ func TestVaultSettleSplitsBySizeAndCommittee(t *testing.T) {
 func TestVaultSettleTellsWhatTheChainDid(t *testing.T) {
 	inBothLabs(t, func(l *lab) {
 		to := common.Address{1}
-		rival := l.pay(0, richKey, to, 2)
+		conflicting := l.pay(0, richKey, to, 2)
 		clear(l.last)
 		first, second, late := l.pay(0, richKey, to, 1), l.pay(1, richKey, to, 1), l.pay(0, richKey, to, 1)
 		l.send(first)
 		time.Sleep(300 * time.Second)
-		results, _ := l.settle(l.Client, rival, first, second, late)
+		results, _ := l.settle(l.Client, conflicting, first, second, late)
 		require.Equal(l.t, []string{string(Settled), explain(contract.Expired), "another payment of the payer has taken its slot", string(AlreadySettled)}, results)
 	})
 }

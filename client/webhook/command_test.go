@@ -43,7 +43,7 @@ func TestCommandIsGivenTheMessage(t *testing.T) {
 
 func TestOnlyExitCode0Acknowledges(t *testing.T) {
 	for text, says := range map[string]string{
-		"exit 0":                       "", // without reading what it is accepted
+		"exit 0":                       "", // does not read its input
 		"echo fine":                    "",
 		"exit 3":                       "order command: exit status 3",
 		"echo no such order; exit 4":   `order command: exit status 4: "no such order\n"`,

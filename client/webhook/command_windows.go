@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// runIsolated runs a command in a process group and a job of its own: Ctrl-C at this console is not for
-// it, and its children are killed with it.
+// runIsolated runs a command in its own process group and job object, so that it does not receive the console's Ctrl-C
+// and its children can be killed with it.
 func runIsolated(cmd *exec.Cmd) error {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {

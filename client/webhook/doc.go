@@ -4,5 +4,5 @@
 // make a single attempt; package orders handles retries and ordering.
 //
 // On the receiving side, a [Verifier] checks a message's signature and timestamp, and [Prove] checks that the network's
-// validators certified its payment. Neither needs a peer. The specification defines the format under "Order messages".
+// validators certified its payment. Neither needs a peer. docs/formats.md defines the format under "Order messages".
 package webhook

@@ -38,8 +38,8 @@ func TestMessageThatItsQCDoesNotProveIsRefused(t *testing.T) {
 		"text of another note":       {func(d *orders.Document) { d.NoteText = "made up" }, "note_text does not"},
 		"QC of another payment":      {func(d *orders.Document) { *d.QC = w.qc(shop, 49).File() }, "tx_id is"},
 		"QC of another committee":    {func(d *orders.Document) { *d.QC = newWorld(t, "elsewhere").qc(shop, 50).File() }, "WRONG_COMMITTEE"},
-		"QC of two votes":            {func(d *orders.Document) { d.QC.View.Signers = d.QC.View.Signers[:2] }, "does not say what the bytes say"},
-		"QC whose view was forged":   {func(d *orders.Document) { d.QC.View.Amount, d.Amount = "5000", "5000" }, "view.amount is 5000, the bytes say 50"},
+		"QC of two votes":            {func(d *orders.Document) { d.QC.View.Signers = d.QC.View.Signers[:2] }, "does not match its encoded QC"},
+		"QC whose view was forged":   {func(d *orders.Document) { d.QC.View.Amount, d.Amount = "5000", "5000" }, "view.amount is 5000, but the QC has 50"},
 		"QC with a forged vote": {func(d *orders.Document) {
 			last := d.QC.QC[len(d.QC.QC)-1:]
 			d.QC.QC = strings.TrimSuffix(d.QC.QC, last) + map[bool]string{true: "1", false: "0"}[last == "0"]

@@ -28,9 +28,9 @@ func rows(t *testing.T, cells string) (all [][]string) {
 
 // The table of refusals in integrators.md says what the code does.
 func TestTableOfRefusalsIsTheCodes(t *testing.T) {
-	var told []string
+	var documented []string
 	for _, row := range rows(t, `(yes|no) \| (\d+) \| (\d)`) {
-		told = append(told, strings.Join(row, " "))
+		documented = append(documented, strings.Join(row, " "))
 	}
 	var want []string
 	for _, code := range fastpay.Codes() {
@@ -41,7 +41,7 @@ func TestTableOfRefusalsIsTheCodes(t *testing.T) {
 		}
 		want = append(want, fmt.Sprintf("%s %s %d %d", code, retryable, c.HTTP, c.Exit))
 	}
-	require.Equal(t, want, told)
+	require.Equal(t, want, documented)
 }
 
 // The table of HTTP's own codes has those that the API answers with, a demo's aside.
@@ -72,11 +72,11 @@ func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 			want[fmt.Sprintf("%s %d", name, status[m[1]])] = true
 		}
 	}
-	told := make(map[string]bool)
+	documented := make(map[string]bool)
 	for _, row := range rows(t, `(yes|no) \| (\d+)`) {
-		told[row[0]+" "+row[2]] = true
+		documented[row[0]+" "+row[2]] = true
 	}
-	require.Equal(t, want, told)
+	require.Equal(t, want, documented)
 }
 
 // The wallet in TypeScript waits for what the tables call retryable.

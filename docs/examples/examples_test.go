@@ -215,12 +215,12 @@ func testPeers(t *testing.T, p *env) {
 		paid := p.run(p.path("wallet"), p.wallet("alice", "pay", p.accounts["bob"], "2.50", "invoice 9")...)
 		id := strings.TrimPrefix(strings.SplitN(paid, "\n", 2)[0], "signed ")
 		shop, sold := open()
-		var told []string
-		for !slices.Contains(told, "final "+id+` exact "invoice 9"`) {
-			require.True(t, sold.Scan(), "it printed %q", told)
-			told = append(told, sold.Text())
+		var got []string
+		for !slices.Contains(got, "final "+id+` exact "invoice 9"`) {
+			require.True(t, sold.Scan(), "it printed %q", got)
+			got = append(got, sold.Text())
 		}
-		require.Contains(t, told, "accepted "+id+` exact "invoice 9"`)
+		require.Contains(t, got, "accepted "+id+` exact "invoice 9"`)
 		require.NoError(t, shop.Process.Signal(os.Interrupt))
 		require.NoError(t, shop.Wait(), "%s", &problems)
 	})

@@ -205,7 +205,7 @@ func deliverForgeries(t *testing.T, p *env, url string, book *orders.Book, id fa
 	}{
 		"QC of another payment": {func(d *orders.Document) { d.TxID = fastpay.ID{9}.Hex() }, "tx_id is"},
 		"QC of less":            {func(d *orders.Document) { d.Amount = "1000000" }, "amount is"},
-		"forged view":           {func(d *orders.Document) { d.Amount, d.QC.View.Amount = "1000000", "1000000" }, "the bytes say 10000"},
+		"forged view":           {func(d *orders.Document) { d.Amount, d.QC.View.Amount = "1000000", "1000000" }, "but the QC has 10000"},
 		"forged QC":             {func(d *orders.Document) { d.QC.QC = d.QC.QC[:len(d.QC.QC)-64] + strings.Repeat("0", 64) }, "INVALID_FORMAT"},
 		"no QC":                 {func(d *orders.Document) { d.QC = nil }, "no QC"},
 		"QC of somebody else's money": {func(d *orders.Document) {
