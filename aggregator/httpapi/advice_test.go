@@ -23,9 +23,9 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 		{"payments?limit=1&limit=2", "may appear only once", "payments?limit=2"},
 		{"payments?limit=201", "must be a number from 1 to 200", "payments?limit=200"},
 		{"payments?cursor=next", "use next_cursor of the previous page", "payments?cursor=AAAAAAAAAAE"},
-		{"payments?since=yesterday", "want one like 2026-12-24, in UTC", "payments?since=2026-12-24"},
+		{"payments?since=yesterday", "write it like 2026-12-24 (UTC)", "payments?since=2026-12-24"},
 		{"payments?since=2026-12-24T18:30", "or 2026-12-24T18:30:00+01:00", "payments?since=2026-12-24T18:30:00%2B01:00"},
-		{"payments?address=" + strings.Repeat("1", 40), "want 0x and 40 hex digits", "payments?address=0x" + strings.Repeat("1", 40)},
+		{"payments?address=" + strings.Repeat("1", 40), "expected 0x and 40 hex digits", "payments?address=0x" + strings.Repeat("1", 40)},
 		{"payments/1", "expected 0x and 64 hex digits", "payments/0x" + strings.Repeat("0", 63) + "1"},
 		{"network?asset=pathUSD", "this route takes none", "network"},
 	} {
@@ -52,7 +52,7 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 		says         string
 	}{
 		{"amount", "1.50", "1500000", "for 1.50 pathUSD write 1500000"},
-		{"amount", "1e6", "1000000", "want decimal digits"},
+		{"amount", "1e6", "1000000", "expected decimal digits"},
 		{"asset", "DOGE", "pathUSD", "which lists pathUSD"},
 		{"parents", "none", []string{}, `expected \"auto\" or a list of tx ids`},
 		{"parents", []string{"0x1"}, "auto", "expected 0x and 64 hex digits"},

@@ -75,7 +75,7 @@ func TestRefusalsReachTheCaller(t *testing.T) {
 			{"a payee with a typing error", prepare, order("to", strings.Replace(w.address("bob").Hex(), "a", "b", 1)), "", "to"},
 			{"an unknown asset", prepare, order("asset", "DOGE"), "", "which lists pathUSD"},
 			{"an amount in tokens", prepare, order("amount", "1.5"), "", `amount "1.5" is not a number of token units: for 1.50 pathUSD write 1500000`},
-			{"a malformed amount", prepare, order("amount", "1e6"), "", "want decimal digits"},
+			{"a malformed amount", prepare, order("amount", "1e6"), "", "expected decimal digits"},
 			{"amount 0", prepare, order("amount", "0"), fastpay.InvalidFormat, "amount is 0"},
 			{"to oneself", prepare, order("to", w.address("alice").Hex()), fastpay.InvalidFormat, "is the sender"},
 			{"too much", prepare, order("amount", "15000001"), fastpay.InsufficientFunds, "15000000 units are spendable"},

@@ -272,10 +272,11 @@ func TestASlotIsPlannedOnce(t *testing.T) {
 		env, _, err := w.plan(1, 60)
 		require.NoError(t, err)
 		require.NoError(t, w.cfg.Replica.AddPayment(fastpay.Payment{Tx: w.sign(1, env)}))
-		for amount, says := range map[uint64]string{60: "the identical payment", 61: "is already signed for slot 0"} {
+		for amount, says := range map[uint64]string{60: "is waiting for a quorum: submit it again; prepare a new one only to pay twice", 61: "is already signed for slot 0"} {
 			_, _, err = w.plan(1, amount)
 			require.ErrorIs(t, err, fastpay.TemporaryUnavailable)
 			require.ErrorContains(t, err, env.ID().Hex()+" "+says)
+			require.Equal(t, env.ValidBefore, fastpay.FieldsOf(err).Times["until"])
 			require.ErrorContains(t, err, fmt.Sprint(env.ValidBefore))
 		}
 		w.block(2, env.ValidBefore)
