@@ -104,11 +104,11 @@ type demoError struct {
 // the client disconnects.
 func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 	if s.cfg.Demo == nil {
-		s.kit.Tell(w, noDemo())
+		s.kit.WriteError(w, noDemo())
 		return
 	}
 	if err := s.kit.Enter(); err != nil {
-		s.kit.Tell(w, err)
+		s.kit.WriteError(w, err)
 		return
 	}
 	defer s.kit.Leave()
@@ -116,7 +116,7 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 	case s.playing <- struct{}{}:
 		defer func() { <-s.playing }()
 	default:
-		s.kit.Tell(w, &Error{Status: http.StatusConflict, Code: DemoRunning, Message: "the scene is already running for another visitor", Hint: "watch it in the list of payments, then try again"})
+		s.kit.WriteError(w, &Error{Status: http.StatusConflict, Code: DemoRunning, Message: "the scene is already running for another visitor", Hint: "watch it in the list of payments, then try again"})
 		return
 	}
 	out := s.kit.NewStream(w)

@@ -14,10 +14,10 @@ const base = "/api/v1"
 func (s *Server) routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	get := func(path string, h httpkit.Handler, parameters ...string) {
-		mux.Handle("GET "+base+path, s.kit.Answer(httpkit.Taking(parameters, h)))
+		mux.Handle("GET "+base+path, s.kit.Handle(httpkit.WithQuery(parameters, h)))
 	}
 
-	mux.Handle("POST "+base+"/submit-raw-tx", s.kit.AnswerWithin(s.cfg.Limits.Request+httpkit.MaxWait, httpkit.Taking([]string{"wait", "timeout_ms"}, s.serveSubmit)))
+	mux.Handle("POST "+base+"/submit-raw-tx", s.kit.HandleWithin(s.cfg.Limits.Request+httpkit.MaxWait, httpkit.WithQuery([]string{"wait", "timeout_ms"}, s.serveSubmit)))
 	get("/chain/head", s.serveHead)
 	get("/chain/heads", s.serveHeads, "from", "limit")
 	get("/tx/{hash}/status", s.serveStatus)
@@ -25,7 +25,7 @@ func (s *Server) routes() *http.ServeMux {
 	get("/demo/accounts", s.serveDemoAccounts)
 	get("/demo/take-back", s.serveTakeBack)
 
-	mux.Handle("POST "+base+"/payments/prepare", s.kit.Answer(httpkit.Taking(nil, s.servePrepare)))
+	mux.Handle("POST "+base+"/payments/prepare", s.kit.Handle(httpkit.WithQuery(nil, s.servePrepare)))
 	get("/payments", s.servePayments, "limit", "cursor", "address", "stage", "since", "until", "hash", "block")
 	get("/payments/{id}", s.servePayment)
 	get("/payments/{id}/certificates", s.serveCertificates)
@@ -42,20 +42,20 @@ func (s *Server) routes() *http.ServeMux {
 
 	metrics := promhttp.HandlerFor(s.cfg.Gatherer, promhttp.HandlerOpts{Timeout: s.cfg.Limits.Request, EnableOpenMetrics: true})
 	for _, at := range []string{"", base} {
-		mux.Handle("GET "+at+"/healthz", s.kit.Answer(s.serveHealth))
-		mux.Handle("GET "+at+"/readyz", s.kit.Answer(s.serveReady))
-		mux.Handle("GET "+at+"/version", s.kit.Answer(s.serveVersion))
+		mux.Handle("GET "+at+"/healthz", s.kit.Handle(s.serveHealth))
+		mux.Handle("GET "+at+"/readyz", s.kit.Handle(s.serveReady))
+		mux.Handle("GET "+at+"/version", s.kit.Handle(s.serveVersion))
 		mux.Handle("GET "+at+"/openapi.yaml", s.kit.Bounded(httpkit.OpenAPIAt(at, OpenAPI)))
 		mux.Handle("GET "+at+"/metrics", s.kit.Bounded(metrics))
 	}
-	mux.Handle("/api/", s.kit.Answer(httpkit.Unknown(mux)))
+	mux.Handle("/api/", s.kit.Handle(httpkit.Unknown(mux)))
 	mux.Handle("/", s.pageHandler(mux))
 	return mux
 }
 
 // pageHandler serves the page, if one is configured.
 func (s *Server) pageHandler(mux *http.ServeMux) http.Handler {
-	unknown := s.kit.Answer(httpkit.Unknown(mux))
+	unknown := s.kit.Handle(httpkit.Unknown(mux))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.cfg.Page == nil || !httpkit.IsRead(r.Method) || len(httpkit.MethodsOf(mux, r)) > 0 {
 			unknown.ServeHTTP(w, r)

@@ -70,8 +70,8 @@ func (k *Kit) errorOf(err error) *Error {
 	return &Error{Status: http.StatusInternalServerError, Code: Internal, Message: err.Error(), Hint: k.cfg.Hints.Internal}
 }
 
-// Tell writes an error response, and logs internal errors.
-func (k *Kit) Tell(w http.ResponseWriter, err error) {
+// WriteError writes an error response, and logs internal errors.
+func (k *Kit) WriteError(w http.ResponseWriter, err error) {
 	e := k.errorOf(err)
 	if e.Code == Internal && !errors.Is(err, context.Canceled) {
 		logger.Errorw("request failed", "error", err)

@@ -19,9 +19,9 @@ import (
 // Handler returns the JSON response to a request, or an error.
 type Handler func(ctx context.Context, r *http.Request) (any, error)
 
-// Taking wraps a handler so that it rejects query parameters other than the given ones, as [Read] rejects unknown
+// WithQuery wraps a handler so that it rejects query parameters other than the given ones, as [Read] rejects unknown
 // fields. A misspelled filter would otherwise return all payments.
-func Taking(parameters []string, h Handler) Handler {
+func WithQuery(parameters []string, h Handler) Handler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		if err := CheckQuery(r, parameters); err != nil {
 			return nil, err
@@ -30,11 +30,11 @@ func Taking(parameters []string, h Handler) Handler {
 	}
 }
 
-// Answer converts a Handler to an HTTP handler with the default time limit.
-func (k *Kit) Answer(h Handler) http.Handler { return k.AnswerWithin(k.cfg.Limits.Request, h) }
+// Handle converts a Handler to an HTTP handler with the default time limit.
+func (k *Kit) Handle(h Handler) http.Handler { return k.HandleWithin(k.cfg.Limits.Request, h) }
 
-// AnswerWithin is Answer with another time limit.
-func (k *Kit) AnswerWithin(limit time.Duration, h Handler) http.Handler {
+// HandleWithin is Handle with another time limit.
+func (k *Kit) HandleWithin(limit time.Duration, h Handler) http.Handler {
 	return k.compressed(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !setDeadlines(w, limit+k.cfg.Limits.Slow) {
 			return
@@ -43,7 +43,7 @@ func (k *Kit) AnswerWithin(limit time.Duration, h Handler) http.Handler {
 		defer cancel()
 		doc, err := h(ctx, r)
 		if err != nil {
-			k.Tell(w, err)
+			k.WriteError(w, err)
 			return
 		}
 		switch doc := doc.(type) {

@@ -72,7 +72,7 @@ func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 		}
 		if refusal := k.guard.check(r); refusal != nil {
 			k.metrics.refused.WithLabelValues(refusal.Code).Inc()
-			k.Tell(w, refusal)
+			k.WriteError(w, refusal)
 			return
 		}
 		start := k.cfg.Now()

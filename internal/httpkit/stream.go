@@ -81,12 +81,12 @@ func (k *Kit) Events(open func(*http.Request) (feed Feed, known bool, err error)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		feed, known, err := open(r)
 		if err != nil {
-			k.Tell(w, err)
+			k.WriteError(w, err)
 			return
 		}
 		if err := k.Enter(); err != nil {
 			k.metrics.refused.WithLabelValues(Busy).Inc()
-			k.Tell(w, err)
+			k.WriteError(w, err)
 			return
 		}
 		defer k.Leave()

@@ -83,7 +83,7 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 			doc, err := handle(ctx, r)
 			return doc, httpError(err)
 		}
-		mux.Handle(method+" "+basePath+path, h.require(need, h.kit.AnswerWithin(timeout, httpkit.Taking(parameters, mapped))))
+		mux.Handle(method+" "+basePath+path, h.require(need, h.kit.HandleWithin(timeout, httpkit.WithQuery(parameters, mapped))))
 	}
 	route("POST", "/invoices", invoiceAccess, h.postInvoice)
 	route("GET", "/invoices", invoiceAccess, h.listInvoices(viaHTTP), "limit", "cursor", "since", "until", "state")
@@ -98,7 +98,7 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 	for _, at := range []string{"", basePath} {
 		mux.Handle("GET "+at+"/openapi.yaml", h.kit.Bounded(httpkit.OpenAPIAt(at, openAPI)))
 	}
-	mux.Handle("/", h.kit.Answer(httpkit.Unknown(mux)))
+	mux.Handle("/", h.kit.Handle(httpkit.Unknown(mux)))
 	return h.kit.Serve(ctx, listener, mux)
 }
 

@@ -44,9 +44,9 @@ func (h *httpAPI) require(need access, next http.Handler) http.Handler {
 	return h.kit.Bounded(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch granted := h.accessOf(r); {
 		case granted == noAccess:
-			h.kit.Tell(w, errNoToken)
+			h.kit.WriteError(w, errNoToken)
 		case granted < need:
-			h.kit.Tell(w, errInvoicesOnly)
+			h.kit.WriteError(w, errInvoicesOnly)
 		default:
 			next.ServeHTTP(w, r)
 		}
