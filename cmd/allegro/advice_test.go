@@ -133,7 +133,7 @@ func TestEveryReasonHasItsAdvice(t *testing.T) {
 		{"slot taken", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseSlotTaken)), "took its slot, as block 7 shows, transaction 0x76aa", "key was used", "allegro pay"},
 		{"redirected", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseRedirected)), "makes a different transfer", "Find out where it is before you pay again", "allegro tx show 0x1d --home h"},
 		{"out of gas", stepOf(fastpay.ReasonEnded, fastpay.StageFailed, decided(fastpay.CauseOutOfGas)), "ran out of gas", "ask the payee to allow your payments", "allegro pay"},
-		{"claimed by the payer", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseReceivePolicy), claimant(payerAddress)), "guard holds, as block 7 shows, in transaction 0x76aa", "Only the payer, ", "allegro tx show 0x1d -o json --home h"},
+		{"claimed by the payer", stepOf(fastpay.ReasonEnded, fastpay.StageConflicted, decided(fastpay.CauseReceivePolicy), claimant(payerAddress)), "guard contract now holds, as block 7 shows, in transaction 0x76aa", "Only the payer, ", "allegro tx show 0x1d -o json --home h"},
 		{"expired without a quorum", stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused)), "EXPIRED: its slot was still unused", "still yours", "allegro pay --to 0xB000000000000000000000000000000000000000 --amount 10.00 --asset pathUSD --home h"},
 		{"expired with a QC", stepOf(fastpay.ReasonEnded, fastpay.StageExpired, decided(fastpay.CauseUnused), signed), "it was certified, but no validator submitted it to the chain", "sponsor", "allegro pay"},
 		{"a later version's reason", stepOf("moon", voted), "moon", "Update", "allegro version"},
