@@ -89,7 +89,7 @@ func TestForgedKeyIsRefused(t *testing.T) {
 		for _, forged := range [][]p2p.NoteKey{{renamed}, {swapped}, {must(signKey(chainID+1, bob))}} {
 			k, liar := w.keeper(), always(p2p.NotesResponse{Keys: forged})
 			_, err := k(w.Context(), &p2p.NotesRequest{Keys: forged})
-			require.ErrorContains(w, err, "does not verify")
+			require.ErrorContains(w, err, "invalid signature")
 			payer := w.wallet(alice, liar, k)
 			payer.pay("secret", NoKey)
 			require.Equal(w, 1, payer.drops("bad_key"))
@@ -111,7 +111,7 @@ func TestKeeperTakesOnlyThePayersNote(t *testing.T) {
 			return k(w.Context(), &p2p.NotesRequest{Notes: notes, WantNotes: []fastpay.ID{notes[0].ID}})
 		}
 		_, err := leave(sealedFor(mallory, id, "text"))
-		require.ErrorContains(w, err, "does not verify")
+		require.ErrorContains(w, err, "invalid signature")
 		require.Zero(w, must(leave(sealedFor(alice, fastpay.ID{1}, "text"))), "no payment")
 		require.Zero(w, must(leave(sealedFor(alice, w.payment(alice, "").ID(), "text"))), "no hash")
 		require.Zero(w, must(leave(sealedFor(mallory, w.payment(mallory, "text").ID(), "text"))), "no vote")

@@ -32,11 +32,11 @@ func (p *Post) sendTo(ctx context.Context, k *keeper) {
 }
 
 // request builds a request that uploads the sealed texts and asks for the keys of the others.
-func (o *outbox) request(letters map[fastpay.ID]*outgoing) *p2p.NotesRequest {
+func (o *outbox) request(texts map[fastpay.ID]*outgoing) *p2p.NotesRequest {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	req := new(p2p.NotesRequest)
-	for _, l := range letters {
+	for _, l := range texts {
 		if l.sealed != nil {
 			req.Notes = append(req.Notes, *l.sealed)
 		} else if !slices.Contains(req.WantKeys, l.Payee) {

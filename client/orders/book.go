@@ -105,7 +105,7 @@ type Book struct {
 	undelivered map[queueKey][]undelivered
 	retryNow    map[queueKey]bool              // queues whose backoff is to be canceled
 	failures    map[messageKey]deliveryFailure // failed attempts of undelivered messages
-	gone        error                          // why delivery has stopped
+	stopped     error                          // why delivery has stopped
 	nextWaiting uint64
 	nextOrder   uint64
 	nextMessage uint64

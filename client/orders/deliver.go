@@ -183,7 +183,7 @@ func (b *Book) takeRetryNow() []queueKey {
 	lines := slices.Collect(maps.Keys(b.retryNow))
 	clear(b.retryNow)
 	if len(lines) > 0 {
-		b.gone = nil
+		b.stopped = nil
 	}
 	return lines
 }
@@ -303,17 +303,17 @@ func (p *backoff) failed(now time.Time, jitter float64) {
 func (b *Book) stopDelivery(reason error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.gone == nil {
+	if b.stopped == nil {
 		logger.Errorw("order delivery stopped at the receiver's request", "error", reason)
 	}
-	b.gone = reason
+	b.stopped = reason
 }
 
 // Gone returns the error that stopped delivery, or nil. It wraps [ErrGone].
 func (b *Book) Gone() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.gone
+	return b.stopped
 }
 
 // recordFailure records a failed attempt and returns the message's number of attempts.

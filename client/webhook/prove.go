@@ -39,7 +39,7 @@ func Prove(rules *fastpay.Rules, payee common.Address, d *orders.Document) (*fas
 		return nil, fmt.Errorf("%w: %w", ErrUnproved, err)
 	}
 	env := qc.Tx().Envelope()
-	for _, field := range []struct{ name, says, proved string }{
+	for _, field := range []struct{ name, claimed, proved string }{
 		{"tx_id", d.TxID, qc.Tx().ID().Hex()},
 		{"payer", d.Payer, env.Sender.Hex()},
 		{"payee", d.Payee, env.Recipient.Hex()},
@@ -47,8 +47,8 @@ func Prove(rules *fastpay.Rules, payee common.Address, d *orders.Document) (*fas
 		{"amount", d.Amount, env.Amount.Dec()},
 		{"note", d.Note, env.Note.Hex()},
 	} {
-		if field.says != field.proved {
-			return nil, fmt.Errorf("%w: %s is %q, but the QC has %s", ErrUnproved, field.name, field.says, field.proved)
+		if field.claimed != field.proved {
+			return nil, fmt.Errorf("%w: %s is %q, but the QC has %s", ErrUnproved, field.name, field.claimed, field.proved)
 		}
 	}
 	if d.NoteText != "" && fastpay.NoteHash(d.NoteText) != env.Note {

@@ -22,8 +22,8 @@ func TestSecretsAreOfTheStandardsForm(t *testing.T) {
 	for name, c := range map[string]struct{ text, says string }{
 		"empty":           {"", "does not start with whsec_"},
 		"no prefix":       {text(32)[6:], "does not start with whsec_"},
-		"too short":       {text(23), "has 23 bytes: want 24 to 64"},
-		"too long":        {text(65), "has 65 bytes: want 24 to 64"},
+		"too short":       {text(23), "has 23 bytes: expected 24 to 64"},
+		"too long":        {text(65), "has 65 bytes: expected 24 to 64"},
 		"no base64":       {"whsec_" + strings.Repeat("!", 32), "is not base64"},
 		"no padding":      {strings.TrimRight(text(32), "="), "is not base64"},
 		"loose bits":      {"whsec_" + strings.Repeat("A", 42) + "B=", "is not base64"},

@@ -14,8 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// rows are the rows of integrators.md whose first cell is a code, by a pattern for the cells
-// behind its meaning.
+// rows returns the rows of integrators.md that have a code, its meaning, and then cells that match a pattern.
 func rows(t *testing.T, cells string) (all [][]string) {
 	t.Helper()
 	text, err := os.ReadFile("../integrators.md")
@@ -26,7 +25,7 @@ func rows(t *testing.T, cells string) (all [][]string) {
 	return all
 }
 
-// The table of refusals in integrators.md says what the code does.
+// The table of refusals in integrators.md matches fastpay.Classify.
 func TestTableOfRefusalsIsTheCodes(t *testing.T) {
 	var documented []string
 	for _, row := range rows(t, `(yes|no) \| (\d+) \| (\d)`) {
@@ -44,7 +43,7 @@ func TestTableOfRefusalsIsTheCodes(t *testing.T) {
 	require.Equal(t, want, documented)
 }
 
-// The table of HTTP's own codes has those that the API answers with, a demo's aside.
+// The table of HTTP error codes lists every code of the API except the demo's.
 func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 	status := make(map[string]int)
 	for n := 100; n < 600; n++ {
@@ -79,7 +78,7 @@ func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 	require.Equal(t, want, documented)
 }
 
-// The wallet in TypeScript waits for what the tables call retryable.
+// The TypeScript wallet retries exactly the codes that the tables mark as retryable.
 func TestTypeScriptKnowsWhatIsRetryable(t *testing.T) {
 	var want, has []string
 	for _, row := range append(rows(t, `(yes|no) \| \d+ \| \d`), rows(t, `(yes|no) \| \d+`)...) {

@@ -15,7 +15,7 @@ import (
 )
 
 // TestPackages packs the npm packages, installs them outside the checkout, and runs the programs
-// that docs/integrators.md begins with. The tests themselves are in TypeScript, which drives the browser.
+// of the tutorials. The tests themselves are in TypeScript, which drives the browser.
 func TestPackages(t *testing.T) {
 	const web = "../../aggregator/web/"
 	node := need(t, web+"node_modules/.bin/node", "run npm ci --ignore-scripts in aggregator/web")
