@@ -55,7 +55,7 @@ func TestAccount(t *testing.T) {
 	_, err := c.Account(t.Context(), n.header(1), token, alice, uint256.Int{})
 	require.ErrorIs(t, err, errProtocolNonce)
 	_, err = c.Account(t.Context(), n.header(1), account(9), alice, laneKey)
-	require.ErrorIs(t, err, ErrBadAnswer, "an account that is no token")
+	require.ErrorIs(t, err, ErrBadAnswer, "an account that is not a token")
 }
 
 // Balance and nonce are read in one request, and a cached last outcome needs none.
@@ -252,7 +252,7 @@ func TestPlain(t *testing.T) {
 		{"two alike with one plain log", []*types.Log{plain(PathUSD, a, b, 5), memo(PathUSD, a, b, 5), memo(PathUSD, a, b, 5)}, 2, 1},
 		{"two alike", []*types.Log{plain(PathUSD, a, b, 5), plain(PathUSD, a, b, 5), memo(PathUSD, a, b, 5), memo(PathUSD, a, b, 5)}, 2, 2},
 		{"one with two plain logs", []*types.Log{plain(PathUSD, a, b, 5), plain(PathUSD, a, b, 5), memo(PathUSD, a, b, 5)}, 1, 1},
-		{"with somebody else's money beside it", []*types.Log{plain(PathUSD, a, b, 5), memo(PathUSD, a, b, 5), plain(PathUSD, c, b, 5), memo(PathUSD, c, b, 5)}, 1, 1},
+		{"together with another account's transfer", []*types.Log{plain(PathUSD, a, b, 5), memo(PathUSD, a, b, 5), plain(PathUSD, c, b, 5), memo(PathUSD, c, b, 5)}, 1, 1},
 		{"a foreign contract's logs", []*types.Log{plain(foreign, a, b, 5), memo(foreign, a, b, 5)}, 0, 0},
 	}
 	for _, tt := range tests {

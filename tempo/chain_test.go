@@ -152,7 +152,7 @@ func TestSlowNode(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
 		defer cancel()
 		_, err = c.ChainID(ctx)
-		require.ErrorIs(t, err, context.DeadlineExceeded, "the caller's own time is up")
+		require.ErrorIs(t, err, context.DeadlineExceeded, "the caller's deadline has passed")
 		require.NotErrorIs(t, err, ErrUnreachable)
 
 		_, err = c.Header(t.Context(), Latest)
@@ -230,7 +230,7 @@ func TestCanTransfer(t *testing.T) {
 		{"another error", revertWith(Selector{1, 2, 3, 4}), ErrPolicy, "0x01020304"},
 		{"no data", rpcError{code: 3, message: "execution reverted"}, ErrPolicy, "execution reverted"},
 		{"data of another kind", rpcError{code: 3, message: "execution reverted", data: 7}, ErrPolicy, "execution reverted"},
-		{"data that is no hex", rpcError{code: 3, message: "execution reverted", data: "zz"}, ErrPolicy, "execution reverted"},
+		{"data that is not hex", rpcError{code: 3, message: "execution reverted", data: "zz"}, ErrPolicy, "execution reverted"},
 		{"pruned", rpcError{code: -32000, message: "missing trie node"}, ErrUnavailable, "missing trie node"},
 	}
 	for _, tt := range tests {
@@ -290,7 +290,7 @@ func TestCertified(t *testing.T) {
 	c := n.inProcess(t, Options{})
 	certified, err := c.Certified(t.Context())
 	require.NoError(t, err)
-	require.False(t, certified, "a node that has no consensus of its own")
+	require.False(t, certified, "a node without consensus")
 
 	require.NoError(t, n.server.RegisterName("consensus", fakeConsensus{}))
 	certified, err = c.Certified(t.Context())
@@ -298,7 +298,7 @@ func TestCertified(t *testing.T) {
 	require.True(t, certified, "one that has, though nothing is final yet")
 	c.Close()
 	_, err = c.Certified(t.Context())
-	require.Error(t, err, "no answer is none")
+	require.Error(t, err, "a missing response is an error")
 }
 
 // fakeConsensus is the consensus namespace of a real node that has just started.

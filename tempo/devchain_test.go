@@ -173,7 +173,7 @@ func TestDevchainRevertedPayment(t *testing.T) {
 	require.Zero(t, bob.Last.Plain)
 	outcome, err := s.client.OutcomeAt(t.Context(), block.Number, block.Hash, s.bob.address, laneKey, 0)
 	require.NoError(t, err)
-	require.Equal(t, common.Hash{2}, outcome.Attempted, "what it tried to do")
+	require.Equal(t, common.Hash{2}, outcome.Attempted, "the attempted payment")
 
 	t3 := s.send(s.payment(s.bob, s.carol, 10, 1, common.Hash{3}))
 	for range 600 {
@@ -183,7 +183,7 @@ func TestDevchainRevertedPayment(t *testing.T) {
 	require.EqualValues(t, 2, later.Nonce)
 	require.Equal(t, t3, later.Last.TxHash, "found far back")
 	require.True(t, later.Last.Success)
-	require.Equal(t, t2, s.account(block, s.bob).Last.TxHash, "the old block still tells the old outcome")
+	require.Equal(t, t2, s.account(block, s.bob).Last.TxHash, "the old block still returns the old outcome")
 }
 
 func TestDevchainSend(t *testing.T) {

@@ -134,7 +134,7 @@ func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
 		before := c.primary.count("eth_chainId") + c.primary.count("eth_getBlockByNumber")
 		time.Sleep(10 * primaryCheckInterval)
 		tried := c.primary.count("eth_chainId") + c.primary.count("eth_getBlockByNumber") - before
-		require.InDelta(t, 10, tried, 1, "the own node is tried now and then")
+		require.InDelta(t, 10, tried, 1, "the primary node is checked periodically")
 		c.requireNode("backup", 1)
 
 		c.primary.down(false)
@@ -291,15 +291,15 @@ func TestWhenANodeIsReplaced(t *testing.T) {
 		notes []note
 		want  int // index of the active node
 	}{
-		"one failure":                {[]note{{0, 0, unreachable}}, 0},
-		"failures for too long":      {[]note{{0, 0, unreachable}, {1, 1, unreachable}, {3, 3, unreachable}}, 1},
-		"one that hung too long":     {[]note{{0, 5, unreachable}}, 1},
-		"others were answered":       {[]note{{1, 4, nil}, {0, 5, unreachable}}, 0},
-		"an answer between":          {[]note{{0, 0, unreachable}, {2, 2, nil}, {4, 4, unreachable}}, 0},
-		"an error is an answer":      {[]note{{0, 0, unreachable}, {2, 2, ErrUnavailable}, {4, 4, unreachable}}, 0},
-		"whoever asked gave up":      {[]note{{0, 0, unreachable}, {2, 2, context.Canceled}, {4, 4, unreachable}}, 1},
-		"only whoever asked gave up": {[]note{{0, 4, context.DeadlineExceeded}}, 0},
-		"another chain, at once":     {[]note{{0, 0, fmt.Errorf("%w: %w", ErrUnreachable, errOtherChain)}}, 1},
+		"one failure":               {[]note{{0, 0, unreachable}}, 0},
+		"failures for too long":     {[]note{{0, 0, unreachable}, {1, 1, unreachable}, {3, 3, unreachable}}, 1},
+		"one that hung too long":    {[]note{{0, 5, unreachable}}, 1},
+		"other requests succeeded":  {[]note{{1, 4, nil}, {0, 5, unreachable}}, 0},
+		"a response in between":     {[]note{{0, 0, unreachable}, {2, 2, nil}, {4, 4, unreachable}}, 0},
+		"an error is a response":    {[]note{{0, 0, unreachable}, {2, 2, ErrUnavailable}, {4, 4, unreachable}}, 0},
+		"the caller cancelled":      {[]note{{0, 0, unreachable}, {2, 2, context.Canceled}, {4, 4, unreachable}}, 1},
+		"only the caller timed out": {[]note{{0, 4, context.DeadlineExceeded}}, 0},
+		"another chain, at once":    {[]note{{0, 0, fmt.Errorf("%w: %w", ErrUnreachable, errOtherChain)}}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := start

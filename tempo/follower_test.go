@@ -179,7 +179,7 @@ func TestPoliciesChanged(t *testing.T) {
 		"one more on a blacklist":     {PolicyRegistry, []common.Hash{TopicBlacklistUpdated, {}, {}, addressWord(account(3))}, false, []common.Address{account(3)}},
 		"an empty list":               {PolicyRegistry, []common.Hash{TopicPolicyCreated, {}, {}}, false, nil},
 		"another admin":               {PolicyRegistry, []common.Hash{TopicPolicyAdminUpdated, {}, {}, {}}, false, nil},
-		"a policy made of others":     {PolicyRegistry, []common.Hash{TopicCompoundPolicyCreated, {}, {}}, false, nil},
+		"a compound policy":           {PolicyRegistry, []common.Hash{TopicCompoundPolicyCreated, {}, {}}, false, nil},
 		"a whitelist of another form": {PolicyRegistry, []common.Hash{TopicWhitelistUpdated, {}, {}}, true, nil},
 		"a token that logs the same":  {token, []common.Hash{TopicWhitelistUpdated, {}, {}, {}}, false, nil},
 	} {
@@ -645,7 +645,7 @@ func TestFollowerBacksOff(t *testing.T) {
 		f := follow(t, n, FollowerConfig{MinBackoff: time.Second, MaxBackoff: 8 * time.Second, Jitter: func() float64 { return 1 }})
 		time.Sleep(time.Second + 2*time.Second + 4*time.Second + 8*time.Second + time.Second/2)
 		synctest.Wait()
-		require.Equal(t, 2*5, n.count("eth_getBlockByNumber"), "two headers per look, looks at 0, 1, 3, 7 and 15 s")
+		require.Equal(t, 2*5, n.count("eth_getBlockByNumber"), "two headers per poll, polls at 0, 1, 3, 7 and 15 s")
 		time.Sleep(80 * time.Second)
 		synctest.Wait()
 		require.Equal(t, 2*15, n.count("eth_getBlockByNumber"))
@@ -719,7 +719,7 @@ func TestFollowerLosesNothing(t *testing.T) {
 				f.requireAt(n, 1)
 				for a, balance := range n.canonical[len(n.canonical)-1].balances {
 					require.Contains(t, f.touched, a, "an account whose balance changed")
-					require.Equal(t, uint256.NewInt(balance), f.held[a], "what changed makes up the balance")
+					require.Equal(t, uint256.NewInt(balance), f.held[a], "the changes add up to the balance")
 				}
 				f.stop()
 			})

@@ -71,14 +71,14 @@ func TestReadLogsOfNoBlock(t *testing.T) {
 		return changed
 	}
 	for name, logs := range map[string]struct{ uses, moves, registry []byte }{
-		"of another block":                      {uses: change(uses, func(l []types.Log) { l[2].BlockHash = common.Hash{1} }), moves: moves},
-		"moves in another block":                {uses: uses, moves: change(moves, func(l []types.Log) { l[2].BlockHash = common.Hash{1} })},
-		"a move of another transaction":         {uses: uses, moves: change(moves, func(l []types.Log) { l[2].TxHash = common.Hash{1} })},
-		"another transaction in the same place": {uses: uses, moves: change(moves, func(l []types.Log) { l[2].TxHash, l[3].TxHash = common.Hash{1}, common.Hash{1} })},
-		"another event of the nonce precompile": {uses: change(uses, func(l []types.Log) { l[0].Topics = l[0].Topics[:2] }), moves: moves},
-		"cut off":                               {uses: uses[:len(uses)-1], moves: moves},
-		"no list":                               {uses: uses, moves: []byte(`{}`)},
-		"null":                                  {uses: uses, moves: moves, registry: []byte(`null`)},
+		"of another block":                        {uses: change(uses, func(l []types.Log) { l[2].BlockHash = common.Hash{1} }), moves: moves},
+		"moves in another block":                  {uses: uses, moves: change(moves, func(l []types.Log) { l[2].BlockHash = common.Hash{1} })},
+		"a move of another transaction":           {uses: uses, moves: change(moves, func(l []types.Log) { l[2].TxHash = common.Hash{1} })},
+		"another transaction with the same index": {uses: uses, moves: change(moves, func(l []types.Log) { l[2].TxHash, l[3].TxHash = common.Hash{1}, common.Hash{1} })},
+		"another event of the nonce precompile":   {uses: change(uses, func(l []types.Log) { l[0].Topics = l[0].Topics[:2] }), moves: moves},
+		"cut off":                                 {uses: uses[:len(uses)-1], moves: moves},
+		"no list":                                 {uses: uses, moves: []byte(`{}`)},
+		"null":                                    {uses: uses, moves: moves, registry: []byte(`null`)},
 	} {
 		_, err := readBlock(header, logs.uses, logs.moves, logs.registry)
 		require.ErrorIs(t, err, ErrBadAnswer, name)

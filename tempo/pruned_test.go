@@ -97,9 +97,9 @@ func TestPrunedNode(t *testing.T) {
 	require.ErrorIs(t, err, tempo.ErrPruned)
 	require.Equal(t, before+2, sent(), "balance and nonce, and no search")
 	now = now.Add(time.Hour)
-	require.Zero(t, fresh.Lost(), "another time it is asked again")
+	require.Zero(t, fresh.Lost(), "a later check asks the node again")
 	_, err = fresh.Account(t.Context(), head, tempo.PathUSD, s.carol.address, laneKey)
-	require.NoError(t, err, "what is recent is found")
+	require.NoError(t, err, "a recent outcome is found")
 
 	for number, want := range map[uint64]bool{1: false, head.Number: true} {
 		keeps, err := fresh.KeepsReceipts(t.Context(), number)

@@ -150,6 +150,6 @@ func TestLogs(t *testing.T) {
 		}
 	}
 	if _, ok := ParseTransferWithMemo(transfer.Log()); ok {
-		t.Error("Transfer taken for TransferWithMemo")
+		t.Error("Transfer was parsed as TransferWithMemo")
 	}
 }

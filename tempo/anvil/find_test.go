@@ -47,6 +47,6 @@ func TestFind(t *testing.T) {
 	find(named)
 	t.Setenv("ALLEGRO_ANVIL", filepath.Join(bin, "nothing"))
 	_, err = anvil.Find()
-	require.ErrorIs(t, err, os.ErrNotExist, "what is named is not replaced by another")
+	require.ErrorIs(t, err, os.ErrNotExist, "an invalid ALLEGRO_ANVIL has no fallback")
 	require.ErrorContains(t, err, "ALLEGRO_ANVIL")
 }

@@ -42,10 +42,10 @@ func TestRefused(t *testing.T) {
 			{name: "fee token that is none", edit: func(tx *tx76.Transaction) { tx.FeeToken = &nothing }},
 			{name: "fee token that was never created", edit: func(tx *tx76.Transaction) { token := noToken; tx.FeeToken = &token }},
 
-			{name: "signature that no key made", after: func(tx *tx76.Transaction) { clear(tx.Signature[:32]) }},
+			{name: "signature without a valid key", after: func(tx *tx76.Transaction) { clear(tx.Signature[:32]) }},
 			{name: "signature of something else", after: func(tx *tx76.Transaction) { tx.Gas++ }},
 			{name: "signature with s in the upper half", after: func(tx *tx76.Transaction) { flip(tx.Signature) }},
-			{name: "sponsor's signature that no key made", after: func(tx *tx76.Transaction) { clear(tx.SponsorSignature[:32]) }},
+			{name: "sponsor's signature without a valid key", after: func(tx *tx76.Transaction) { clear(tx.SponsorSignature[:32]) }},
 			{name: "sponsor's signature for another token", after: func(tx *tx76.Transaction) { tx.FeeToken = &tempo.BetaUSD }},
 			{name: "sponsor's signature with s in the upper half", after: func(tx *tx76.Transaction) { flip(tx.SponsorSignature) }},
 			{name: "no sponsor yet", after: func(tx *tx76.Transaction) { tx.SponsorSignature, tx.FeeToken = nil, nil }},

@@ -149,7 +149,7 @@ func TestLogs(t *testing.T) {
 			{"nonces", ethereum.FilterQuery{Addresses: []common.Address{tempo.NoncePrecompile}}, []string{"nonce", "nonce", "nonce"}},
 			{"two emitters", ethereum.FilterQuery{Addresses: []common.Address{tempo.NoncePrecompile, tempo.PathUSD}, ToBlock: number(first.Number)}, []string{"nonce", "transfer", memoOf(1)}},
 			{"another emitter", ethereum.FilterQuery{Addresses: []common.Address{tempo.BetaUSD}}, nil},
-			{"two topics at a place", ethereum.FilterQuery{
+			{"two topics at one position", ethereum.FilterQuery{
 				Addresses: []common.Address{tempo.NoncePrecompile, tempo.PathUSD}, FromBlock: number(last.Number),
 				Topics: [][]common.Hash{{tempo.TopicNonceIncremented, tempo.TopicTransfer}, {word(c.bob)}},
 			}, []string{"nonce", "transfer"}},
@@ -317,7 +317,7 @@ func TestChainFacts(t *testing.T) {
 		require.Equal(t, want, id)
 		schedule, known, err := c.node.ForkSchedule(t.Context())
 		require.NoError(t, err)
-		require.Equal(t, known, schedule.Reached(c.fork), "anvil cannot tell")
+		require.Equal(t, known, schedule.Reached(c.fork), "anvil does not support the method")
 		progress, err := c.eth.SyncProgress(t.Context())
 		require.NoError(t, err)
 		require.Nil(t, progress)

@@ -62,9 +62,9 @@ func TestCalls(t *testing.T) {
 			{name: "more than there is", calls: []tx76.Call{transfer(c.bob, dollars(1000))}, fails: true},
 			{name: "more than there is, to oneself", calls: []tx76.Call{transfer(c.alice, dollars(1000))}, fails: true},
 			{name: "more than fits", calls: []tx76.Call{transfer(c.bob, new(uint256.Int).SetAllOne())}, fails: true},
-			{name: "transfer to nobody", calls: []tx76.Call{after(tempo.EncodeTransfer(common.Address{}, dollars(1)))}, fails: true},
+			{name: "transfer to the zero address", calls: []tx76.Call{after(tempo.EncodeTransfer(common.Address{}, dollars(1)))}, fails: true},
 			{name: "transfer to a token", calls: []tx76.Call{after(tempo.EncodeTransfer(tempo.BetaUSD, dollars(1)))}, fails: true},
-			{name: "transfer to what could be a token", calls: []tx76.Call{after(tempo.EncodeTransfer(noToken, dollars(1)))}, fails: true},
+			{name: "transfer to an address in the token range", calls: []tx76.Call{after(tempo.EncodeTransfer(noToken, dollars(1)))}, fails: true},
 			{name: "transfer of no token", calls: []tx76.Call{call(noToken, tempo.EncodeTransfer(c.bob.address, dollars(0)))}, fails: true},
 			{name: "too few arguments", calls: []tx76.Call{after(tempo.EncodeTransfer(c.bob.address, dollars(1))[:67])}, fails: true},
 			{name: "no function", calls: []tx76.Call{after([]byte{1, 2, 3, 4})}, fails: true},
@@ -133,10 +133,10 @@ func TestViews(t *testing.T) {
 		want := dollars(15).PaddedBytes(32)
 		exact := tempo.EncodeBalanceOf(c.alice.address)
 		require.Equal(t, want, c.view(tempo.PathUSD, exact))
-		require.Equal(t, want, c.view(tempo.PathUSD, append(bytes.Clone(exact), 1)), "what follows the arguments is ignored")
+		require.Equal(t, want, c.view(tempo.PathUSD, append(bytes.Clone(exact), 1)), "trailing calldata is ignored")
 		dirty := bytes.Clone(exact)
 		dirty[4] = 1
-		require.Equal(t, want, c.view(tempo.PathUSD, dirty), "and so is what stands above an address")
+		require.Equal(t, want, c.view(tempo.PathUSD, dirty), "the padding of an address is ignored")
 		require.Equal(t, make([]byte, 32), c.view(tempo.PathUSD, tempo.EncodeBalanceOf(c.carol.address)))
 		require.Empty(t, c.view(c.carol.address, []byte{1, 2, 3, 4}), "an account without code")
 
@@ -214,7 +214,7 @@ func TestRevertData(t *testing.T) {
 			return c.node.CanTransfer(t.Context(), c.head(), tempo.PathUSD, c.alice.address, to, common.Hash{1})
 		}
 		require.NoError(t, can(c.bob.address))
-		require.NoError(t, can(c.carol.address), "who has nothing yet")
+		require.NoError(t, can(c.carol.address), "an account without a balance")
 		for _, to := range []common.Address{{}, tempo.BetaUSD} {
 			var revert *tempo.RevertError
 			require.ErrorIs(t, can(to), tempo.ErrPolicy)

@@ -301,7 +301,7 @@ func (s *vaultFixture) settleBy(c *fastpay.Committee, list []order, votes []vaul
 	input := s.version.EncodeSettle(s.inContract(c), payments, votes, proofs)
 	out, err := s.eth.CallContract(s.t.Context(), ethereum.CallMsg{To: &s.address, Data: input}, nil)
 	ok := s.calls(s.carol, call(s.address, input))
-	require.Equal(s.t, err == nil, ok, "what is asked and what is done: %v", err)
+	require.Equal(s.t, err == nil, ok, "simulation and execution differ: %v", err)
 	if !ok {
 		return nil, false
 	}
@@ -368,9 +368,9 @@ func TestVaultVotes(t *testing.T) {
 		more := slices.Clone(list)
 		more[0].Amount = big.NewInt(15_000_000)
 		reverts("another amount", more, votes, nil)
-		reverts("a member twice", list, []vault.Vote{votes[0], votes[1], votes[1]}, nil)
-		reverts("a member's vote as another one's", list, []vault.Vote{votes[0], {Signer: votes[1].Signer, R: votes[2].R, Vs: votes[2].Vs}}, nil)
-		reverts("a member in the list's votes and in its own", list, votes[:2], s.proofs(list, 1, 0))
+		reverts("a duplicate validator", list, []vault.Vote{votes[0], votes[1], votes[1]}, nil)
+		reverts("a vote with the wrong signer", list, []vault.Vote{votes[0], {Signer: votes[1].Signer, R: votes[2].R, Vs: votes[2].Vs}}, nil)
+		reverts("a validator with both a list vote and a proof", list, votes[:2], s.proofs(list, 1, 0))
 		proof := s.proofs(list, 2, 0, 1)
 		reverts("a vote for another payment", list, votes[:2], []vault.Proof{{
 			Payment: big.NewInt(1), Signer: proof[0].Signer, Index: proof[0].Index, Count: proof[0].Count, Path: proof[0].Path, R: proof[0].R, Vs: proof[0].Vs,
@@ -378,7 +378,7 @@ func TestVaultVotes(t *testing.T) {
 		reverts("votes in another order", list, votes[:2], []vault.Proof{proof[1], proof[0]})
 		stranger, _ := s.newCommittee(1, "stranger", 4)
 		_, ok := s.settleBy(stranger, list, votes, nil)
-		require.False(t, ok, "a committee that nobody has appointed")
+		require.False(t, ok, "an unregistered committee")
 		s.requireInside(15, 5, 0)
 
 		// Bob settles his payment with the single votes that he holds, because no validator signed a list for him.
@@ -426,13 +426,13 @@ func TestVaultExit(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		s.skipLive("it sets the chain's time")
 		request, exit := s.requestExit(s.alice), s.completeExit(s.alice)
-		require.False(t, s.calls(s.bob, request), "nobody sends another one's money away")
+		require.False(t, s.calls(s.bob, request), "only the owner can exit")
 		before := s.order(s.alice, s.bob, 0, dollars(10), func(e *fastpay.Envelope) { e.ValidBefore = s.head().Time + exitDelay })
 		require.True(t, s.calls(s.alice, request))
 		asked := s.head().Time
 		require.Equal(t, asked+exitDelay, s.inside(s.alice).Exit)
 		require.False(t, s.calls(s.alice, exit), "not at once")
-		require.Equal(t, []vault.Result{vault.Settled}, s.settle(before), "what was certified before comes first")
+		require.Equal(t, []vault.Result{vault.Settled}, s.settle(before), "payments certified earlier come first")
 		s.mineAt(asked + exitDelay - 2)
 		require.False(t, s.calls(s.alice, exit), "a second too early")
 		require.True(t, s.calls(s.alice, exit))
@@ -472,7 +472,7 @@ func TestVaultSuccession(t *testing.T) {
 		end, relieved, err := vault.DecodeOffice(s.view(s.address, vault.EncodeOffice(first.ID())))
 		require.NoError(t, err)
 		require.Equal(t, []any{next.Start(), true}, []any{end, relieved})
-		require.Equal(t, []vault.Result{vault.Expired}, s.settle(late), "it outlives the office of those who voted for it")
+		require.Equal(t, []vault.Result{vault.Expired}, s.settle(late), "it expires after its committee's epoch")
 		s.committee, s.keys = next, nextKeys
 		require.Equal(t, []vault.Result{vault.Settled}, s.settle(s.order(s.alice, s.bob, 0, dollars(1))))
 		s.requireInside(14, 6, 0)
@@ -494,7 +494,7 @@ func TestVaultDeposit(t *testing.T) {
 		require.False(t, s.calls(s.carol, deposit(s.bob.address, dollars(1))), "no token")
 		require.False(t, s.calls(s.carol, deposit(noToken, dollars(1))), "no token that there is")
 		require.True(t, s.calls(s.carol, approve, deposit(tempo.PathUSD, dollars(2))))
-		require.True(t, s.calls(s.carol, transfer(person{address: s.address}, dollars(1))), "what is sent there belongs to nobody")
+		require.True(t, s.calls(s.carol, transfer(person{address: s.address}, dollars(1))), "money sent there has no owner")
 		s.requireInside(15, 5, 2)
 	})
 }

@@ -61,13 +61,13 @@ func TestVaultTerms(t *testing.T) {
 		require.False(t, made(of(one), 1<<56), "the time of an exit would wrap around, with the same effect")
 		require.True(t, made(of(one), vault.MaxDelay))
 		require.Equal(t, s.version == vault.V1, made(of(one), vault.MaxDelay+1), "version 1 leaves this bound to the peers")
-		require.False(t, made(of(), 1), "nobody could vote")
+		require.False(t, made(of(), 1), "no validator could vote")
 		require.False(t, made(of(vault.Member(s.bob.address, 0)), 1), "no vote would weigh anything")
 		require.False(t, made(of(new(big.Int).SetBit(one, 192, 1)), 1), "peers could not name that weight")
-		require.False(t, made(of(one, vault.Member(common.Address{}, 1)), 1), "any rubbish would be that member's vote")
+		require.False(t, made(of(one, vault.Member(common.Address{}, 1)), 1), "any invalid signature would count as that validator's vote")
 		require.False(t, made(of(one, many[0], vault.Member(s.bob.address, 2)), 1), "one signature would count twice")
-		require.False(t, made(of(many...), 1), "the last member would count for the list and for a payment")
-		require.False(t, made(vault.Committee{Start: 2, End: 2, Members: many[:1]}, 1), "it would never be in office")
+		require.False(t, made(of(many...), 1), "the last validator would count for the list and for a payment")
+		require.False(t, made(vault.Committee{Start: 2, End: 2, Members: many[:1]}, 1), "it would never become active")
 
 		gas := func(members int) uint64 {
 			r := s.run(s.draft(s.carol, s.creation(of(many[:members]...), 1)), s.carol)
@@ -122,7 +122,7 @@ func TestVaultProofs(t *testing.T) {
 			return s.version.EncodeSettle(s.inContract(s.committee), []vault.Payment{list[0].Payment}, nil, proofs)
 		}
 		p := s.proofs(list, 0, 0)[0]
-		s.reverts("BadProof", s.bob, with(p, p, p), "one member would be a quorum")
+		s.reverts("BadProof", s.bob, with(p, p, p), "one validator would be a quorum")
 		beyond, short, long := p, p, p
 		beyond.Index, short.Path, long.Path = new(big.Int).Add(p.Index, p.Count), p.Path[1:], append(slices.Clone(p.Path), common.Hash{})
 		for _, bad := range []vault.Proof{beyond, short, long} {
@@ -164,7 +164,7 @@ func TestVaultExitOfAContract(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		payee := person{address: s.newContract(forwarder(vm.STATICCALL))}
 		s.settle(s.order(s.alice, payee, 0, dollars(4)))
-		s.reverts("BadToken", s.carol, s.version.EncodeRequestExit(s.bob.address, payee.address), "the vault would keep accounts of what is no token")
+		s.reverts("BadToken", s.carol, s.version.EncodeRequestExit(s.bob.address, payee.address), "the vault would keep accounts for an address that is not a token")
 		exit := s.completeExit(payee)
 		require.True(t, s.calls(s.carol, s.requestExit(payee)))
 		s.reverts("TooEarly", s.carol, exit.Input, "the delay holds for everybody")
@@ -208,6 +208,6 @@ func TestVaultBacking(t *testing.T) {
 		require.ErrorContains(t, err, "short by 1000000 units")
 		s.reverts("Short", s.carol, vault.EncodeDeposit(tempo.PathUSD, big.NewInt(1)), "Carol would pay for the exits of others")
 		s.set(tempo.PathUSD, balanceSlot(s.address), dollars(21))
-		require.NoError(t, pays(s.bob.address), "more than it owes is no fault")
+		require.NoError(t, pays(s.bob.address), "a surplus is not a fault")
 	})
 }

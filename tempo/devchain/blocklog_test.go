@@ -92,11 +92,11 @@ func refuses(t testing.TB, log []byte, says ...string) {
 	dir := dirWithLog(t, log)
 	err := openError(t, storedIn(dir))
 	if err == nil {
-		t.Fatalf("a log is taken that must be refused for: %s", strings.Join(says, ", "))
+		t.Fatalf("the log was accepted, expected error: %s", strings.Join(says, ", "))
 	}
 	for _, want := range append(says, logFile(dir)) {
 		if !strings.Contains(err.Error(), want) {
-			t.Fatalf("the error does not say %q: %v", want, err)
+			t.Fatalf("the error does not contain %q: %v", want, err)
 		}
 	}
 	if !bytes.Equal(readLog(t, dir), log) {
@@ -149,7 +149,7 @@ func TestForeignFileIsRefused(t *testing.T) {
 	refuses(t, []byte("minutes of the meeting"), "use another directory")
 	file := logFile(dirWithLog(t, nil))
 	if err := openError(t, storedIn(file)); err == nil || !strings.Contains(err.Error(), file) {
-		t.Errorf("a file as folder: %v", err)
+		t.Errorf("a file as directory: %v", err)
 	}
 }
 

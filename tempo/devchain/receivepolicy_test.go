@@ -132,9 +132,9 @@ func TestReceivePolicyNamesLists(t *testing.T) {
 	require.Equal(t, tempo.RefusesToken, c.refusal(c.alice, c.bob))
 
 	require.Zero(t, list(c.alice, "modifyPolicyBlacklist", banned, tempo.PathUSD, 0), "it is Bob's list")
-	require.Zero(t, list(c.bob, "modifyPolicyWhitelist", banned, tempo.PathUSD, 0), "it is no whitelist")
+	require.Zero(t, list(c.bob, "modifyPolicyWhitelist", banned, tempo.PathUSD, 0), "it is not a whitelist")
 	require.Zero(t, c.calls(c.bob, tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(4, allowAll, common.Address{})).Status, "there is no policy 4")
-	require.Zero(t, c.calls(c.alice, tempo.PathUSD, tempo.EncodeTransfer(tempo.ReceivePolicyGuard, usd(1))).Status, "nobody pays the guard")
+	require.Zero(t, c.calls(c.alice, tempo.PathUSD, tempo.EncodeTransfer(tempo.ReceivePolicyGuard, usd(1))).Status, "transfers to the guard revert")
 }
 
 // As on a real node, the first payment of a lane exceeds the gas limit of payments if it is also the first transfer

@@ -126,10 +126,10 @@ func TestChainGoesOn(t *testing.T) {
 		height := c.Height()
 		c = c.restart(live...)
 		if again := c.dump(); again != said {
-			t.Fatalf("after a restart the chain says\n%s\nbefore\n%s", again, said)
+			t.Fatalf("after a restart the chain returns\n%s\nbefore\n%s", again, said)
 		}
 		if _, _, err := c.client.TransactionByHash(t.Context(), waiting); err == nil {
-			t.Error("a transaction that waited was kept")
+			t.Error("a pending transaction survived the restart")
 		}
 		head := c.header(int64(height))
 		hash := priced(2+height-4, usd(1))
@@ -157,7 +157,7 @@ func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 		heard := <-heads
 		copied := start(t, storedIn(dirWithLog(t, readLog(t, dir))))
 		if head := copied.header(int64(copied.Height())); head.Hash() != heard.Hash() {
-			t.Errorf("the copy ends with block %d, %s was heard of", head.Number, heard.Number)
+			t.Errorf("the copy ends with block %d, but %s was published", head.Number, heard.Number)
 		}
 		copied.holds(c.bob, usd(6+nonce))
 	}

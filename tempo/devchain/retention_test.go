@@ -26,17 +26,17 @@ func TestRetainBlocks(t *testing.T) {
 	}
 	c.missing(first)
 	if _, err := c.client.HeaderByNumber(ctx, common.Big1); err == nil || !strings.Contains(err.Error(), "block 1 was pruned: this chain retains blocks from 4 on") {
-		t.Errorf("header of a forgotten block: %v", err)
+		t.Errorf("header of a pruned block: %v", err)
 	}
 	if b, err := c.client.HeaderByNumber(ctx, common.Big0); err != nil || b.Hash() != c.GenesisHash() {
 		t.Errorf("the genesis block, by which a validator knows the chain again: %v", err)
 	}
 	msg := ethereum.CallMsg{To: &tempo.PathUSD, Data: tempo.EncodeBalanceOf(c.bob.address)}
 	if _, err := c.client.CallContractAtHash(ctx, msg, old); err == nil || !strings.Contains(err.Error(), "no longer retains it") {
-		t.Errorf("state of a forgotten block: %v", err)
+		t.Errorf("state of a pruned block: %v", err)
 	}
 	if _, err := c.client.FilterLogs(ctx, ethereum.FilterQuery{FromBlock: common.Big0}); err == nil || !strings.Contains(err.Error(), "pruned") {
-		t.Errorf("logs of forgotten blocks: %v", err)
+		t.Errorf("logs of pruned blocks: %v", err)
 	}
 	if logs := must[[]types.Log](t)(c.client.FilterLogs(ctx, ethereum.FilterQuery{FromBlock: big.NewInt(4)})); len(logs) != 8 {
 		t.Errorf("%d logs in the retained blocks, want 8", len(logs))

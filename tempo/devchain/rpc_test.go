@@ -430,7 +430,7 @@ func TestClose(t *testing.T) {
 	select {
 	case <-sub.Err():
 	case <-time.After(10 * time.Second):
-		t.Fatal("the subscriber was not told")
+		t.Fatal("the subscriber was not notified")
 	}
 	if _, err := c.Mine(); !errors.Is(err, devchain.ErrClosed) {
 		t.Errorf("mined on a closed chain: %v", err)

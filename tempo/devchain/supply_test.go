@@ -66,7 +66,7 @@ func TestSupplyIsConserved(t *testing.T) {
 			}
 		}
 		if len(sent) < 30 {
-			t.Errorf("seed %d: only %d transactions were taken, the test proves little", seed, len(sent))
+			t.Errorf("seed %d: only %d transactions were accepted, too few for the test", seed, len(sent))
 		}
 	}
 }

@@ -113,7 +113,7 @@ func TestNonceGapsWait(t *testing.T) {
 	}
 	var tx any
 	if err := c.rpc.Call(&tx, "eth_getTransactionByHash", gone); err != nil || tx != nil {
-		t.Errorf("what can never run still waits: %v, %v", tx, err)
+		t.Errorf("a transaction that can never run is still pending: %v, %v", tx, err)
 	}
 }
 

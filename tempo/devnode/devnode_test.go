@@ -32,7 +32,7 @@ func TestFind(t *testing.T) {
 	require.Equal(t, named, got)
 	t.Setenv("ALLEGRO_TEMPO", filepath.Join(t.TempDir(), "nothing"))
 	_, err = devnode.Find()
-	require.ErrorIs(t, err, os.ErrNotExist, "what is named is not replaced by another")
+	require.ErrorIs(t, err, os.ErrNotExist, "an invalid ALLEGRO_ANVIL has no fallback")
 	require.ErrorContains(t, err, "ALLEGRO_TEMPO")
 }
 

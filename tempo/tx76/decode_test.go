@@ -196,7 +196,7 @@ func refuses(t *testing.T, wire []byte, want string) {
 		t.Error("a transaction came with the error")
 	}
 	if !strings.Contains(err.Error(), want) {
-		t.Errorf("error %q does not say %q", err, want)
+		t.Errorf("error %q does not contain %q", err, want)
 	}
 }
 

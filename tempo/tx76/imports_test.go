@@ -44,7 +44,7 @@ func TestImports(t *testing.T) {
 			}
 		}
 		if strings.HasPrefix(path, "github.com/allegro-p2p/") && !strings.HasSuffix(path, "/tempo/tx76") {
-			t.Errorf("depends on %s: the codec knows nobody", path)
+			t.Errorf("depends on %s: the codec must not import this module", path)
 		}
 	}
 }

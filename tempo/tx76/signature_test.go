@@ -39,7 +39,7 @@ func mustRefuse(t *testing.T, sig []byte, want string) {
 	_, _, err := tx76.Recover(digest, sig)
 	errorIs(t, err, tx76.ErrSignature)
 	if !strings.Contains(err.Error(), want) {
-		t.Errorf("error %q does not say %q", err, want)
+		t.Errorf("error %q does not contain %q", err, want)
 	}
 }
 

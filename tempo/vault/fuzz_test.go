@@ -225,7 +225,7 @@ func (s *scene) audit(t testing.TB, caller int, payments []Payment) (settled int
 		require.Equal(t, next[i], a.Next, "payments of person %d", i)
 		require.Equal(t, inside[i]+outside[i], a.Balance.Int64()+has.Int64(), "all that person %d has", i)
 		if i != caller {
-			require.Equal(t, inside[i], a.Balance.Int64(), "what person %d has inside", i)
+			require.Equal(t, inside[i], a.Balance.Int64(), "vault balance of person %d", i)
 		}
 		sum += a.Balance.Uint64()
 	}

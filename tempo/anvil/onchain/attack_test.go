@@ -45,7 +45,7 @@ func TestPayeeSpendsBeforeItIsPaid(t *testing.T) {
 		require.Equal(t, []fastpay.ID{t1}, n.tx(t2).Envelope().Parents)
 		burnt := n.submit(stranger, t2)
 		for _, p := range n.subscribers(t2) {
-			n.wait(p, "what becomes of T2", func(b *fastpay.Board) bool { _, used := b.Outcome(t2); return used })
+			n.wait(p, "the outcome of T2", func(b *fastpay.Board) bool { _, used := b.Outcome(t2); return used })
 		}
 		n.swallow(false)
 

@@ -28,7 +28,7 @@ func TestValidatorsNodeDies(t *testing.T) {
 		n.nodes[home.Name].kill()
 		t2 := n.pay("bob", "carol", 10)
 		n.wait(n.Peer("carol"), "T2 on the chain", func(b *fastpay.Board) bool { return b.Stage(t2) == fastpay.StageFinalized })
-		require.False(t, queued(home, t2), "its node is dead: another member took over")
+		require.False(t, queued(home, t2), "its node is down: another validator took over")
 
 		n.nodes[home.Name].listen()
 		for _, id := range []fastpay.ID{t1, t2} {
@@ -36,7 +36,7 @@ func TestValidatorsNodeDies(t *testing.T) {
 		}
 		n.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 		t3 := n.pay("bob", "carol", 1)
-		n.until("the member submits again", func() bool { return queued(home, t3) })
+		n.until("the validator submits again", func() bool { return queued(home, t3) })
 		n.waitStage(t3, fastpay.StageFinalized)
 	})
 }
@@ -88,7 +88,7 @@ func TestSponsorRunsDry(t *testing.T) {
 
 		n.setBalance(testnet.FeeToken, n.sponsors[home.Name], testnet.SponsorBalance)
 		n.until("the account is seen to have money", func() bool { return !sponsorEmpty(t, home) })
-		n.until("the member takes turns again", func() bool {
+		n.until("the validator is chosen to submit again", func() bool {
 			return !slices.ContainsFunc(home.Node.Members(n.Committee().ID()), func(m p2p.MemberInfo) bool { return len(m.Lacks) > 0 })
 		})
 		n.waitStage(n.pay("alice", "bob", 1), fastpay.StageFinalized)

@@ -314,7 +314,7 @@ func (n *network) tx(id fastpay.ID) (tx *fastpay.Tx) {
 			p.Replica.Read(func(b *fastpay.Board) { tx, _ = b.Tx(id) })
 		}
 	}
-	require.NotNil(n.t, tx, "nobody holds %s", id)
+	require.NotNil(n.t, tx, "no client holds %s", id)
 	return tx
 }
 

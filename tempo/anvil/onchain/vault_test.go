@@ -252,7 +252,7 @@ func (s *vaultNetwork) outside(want map[string]uint64) {
 	for name, dollars := range want {
 		held, err := s.chain.BalanceAt(s.ctx, head.Number, head.Hash, testnet.Asset, s.address(name))
 		require.NoError(s.t, err)
-		require.Equal(s.t, dollars*testnet.Dollar, held.Uint64(), "what %s has outside", name)
+		require.Equal(s.t, dollars*testnet.Dollar, held.Uint64(), "balance of %s outside the vault", name)
 	}
 }
 

@@ -51,7 +51,7 @@ func vaultExitBeforeAPayment(t *testing.T, s *vaultNetwork) {
 		require.True(t, s.succeeded(s.completeExit(name)))
 	}
 	s.outside(map[string]uint64{"alice": 15, "carol": 5})
-	require.Equal(t, vault.Funds, s.collude("carol", late), "had the members promised it, Bob would have nothing for it")
+	require.Equal(t, vault.Funds, s.collude("carol", late), "had the validators certified it, Bob would not be paid")
 	s.balances(map[string]uint64{"alice": 0, "bob": 5, "carol": 0})
 }
 

@@ -128,6 +128,6 @@ func TestVaultSlotIsUsedAgain(t *testing.T) {
 	require.Zero(t, env.Seq)
 	require.GreaterOrEqual(t, env.Restart, s.tx(void).Envelope().ValidBefore)
 	s.waitStage(again, fastpay.StageFinalized)
-	require.True(t, s.succeeded(s.settle(s.payer, list)), "what has expired stays so")
+	require.True(t, s.succeeded(s.settle(s.payer, list)), "an expired payment stays expired")
 	s.balances(map[string]uint64{"alice": 5, "bob": 5, "carol": 15})
 }
