@@ -172,7 +172,7 @@ func TestSend(t *testing.T) {
 		{"reth has it", rpcError{code: -32000, message: "already known"}, ErrCheckNonce},
 		{"used", rpcError{code: -32000, message: "Nonce too low: next nonce 4, tx nonce 3"}, ErrCheckNonce},
 		{"another in its place", rpcError{code: -32000, message: "replacement transaction underpriced"}, ErrCheckNonce},
-		{"another beside it", rpcError{code: -32000, message: "insufficient gas price to replace existing transaction"}, ErrCheckNonce},
+		{"replacement of a pending one", rpcError{code: -32000, message: "insufficient gas price to replace existing transaction"}, ErrCheckNonce},
 		{"below the base fee", rpcError{code: -32003, message: "max fee per gas less than block base fee"}, ErrOutbid},
 		{"outbid", rpcError{code: -32000, message: "transaction underpriced"}, ErrOutbid},
 		{"pushed out at once", rpcError{code: -32003, message: "txpool is full"}, ErrOutbid},

@@ -201,7 +201,7 @@ func TestPoliciesChanged(t *testing.T) {
 				n.extend()
 				n.finalize(4)
 				settle()
-				require.False(t, f.last().PoliciesChanged, "told once")
+				require.False(t, f.last().PoliciesChanged, "reported once")
 			})
 		})
 	}

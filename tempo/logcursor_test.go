@@ -97,9 +97,9 @@ func TestReadLogsOfStrangers(t *testing.T) {
 		edit  func(*types.Log)
 		moved int
 	}{
-		"another token":   {func(l *types.Log) { l.Address = BetaUSD }, 2},
-		"no token":        {func(l *types.Log) { l.Address = account(1) }, 1},
-		"somebody else's": {func(l *types.Log) { l.Topics[1] = addressWord(account(1)) }, 1},
+		"another token":     {func(l *types.Log) { l.Address = BetaUSD }, 2},
+		"no token":          {func(l *types.Log) { l.Address = account(1) }, 1},
+		"another account's": {func(l *types.Log) { l.Topics[1] = addressWord(account(1)) }, 1},
 	} {
 		stranger := logs[3]
 		stranger.Topics = slices.Clone(stranger.Topics)

@@ -139,7 +139,7 @@ func TestAccountsAreAskedForInParts(t *testing.T) {
 	require.Len(t, named, 1)
 	require.Contains(t, named[0].Topics[1], addressWord(common.Address{1, 7}))
 	require.Less(t, len(named[0].Topics[1]), 10)
-	require.Empty(t, new(block).accountQueries(sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "nobody")
+	require.Empty(t, new(block).accountQueries(sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "no accounts")
 }
 
 // Combining several steps follows only the accounts that all of them cover.

@@ -68,11 +68,11 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 // classifyRejection returns the sentinel error for a node's rejection of a transaction.
 func classifyRejection(answer *nodeError) error {
 	text := strings.ToLower(answer.message)
-	says := func(known string) bool { return strings.Contains(text, known) }
+	contains := func(known string) bool { return strings.Contains(text, known) }
 	switch {
-	case slices.ContainsFunc(checkNonceTexts, says):
+	case slices.ContainsFunc(checkNonceTexts, contains):
 		return ErrCheckNonce
-	case slices.ContainsFunc(outbidTexts, says):
+	case slices.ContainsFunc(outbidTexts, contains):
 		return ErrOutbid
 	}
 	return ErrRefused

@@ -185,7 +185,7 @@ func TestRevertData(t *testing.T) {
 		}{
 			{"too little", tempo.PathUSD, tempo.EncodeTransfer(c.bob.address, dollars(16)), insufficient(dollars(15), dollars(16))},
 			{"too little, with a memo", tempo.PathUSD, tempo.EncodeTransferWithMemo(c.bob.address, dollars(16), common.Hash{1}), insufficient(dollars(15), dollars(16))},
-			{"nobody", tempo.PathUSD, tempo.EncodeTransfer(common.Address{}, dollars(1)), tempo.SelectorInvalidRecipient[:]},
+			{"the zero address", tempo.PathUSD, tempo.EncodeTransfer(common.Address{}, dollars(1)), tempo.SelectorInvalidRecipient[:]},
 			{"a token", tempo.PathUSD, tempo.EncodeTransfer(tempo.BetaUSD, dollars(16)), tempo.SelectorInvalidRecipient[:]},
 			{"no function", tempo.PathUSD, []byte{1, 2, 3, 4, 5}, unknown(1, 2, 3, 4)},
 			{"no function of the fee manager", tempo.FeeManager, []byte{1, 2, 3, 4}, unknown(1, 2, 3, 4)},

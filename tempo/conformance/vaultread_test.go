@@ -15,7 +15,7 @@ import (
 // block's changes.
 func TestVaultIsRead(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
-		s.skipLive("its blocks become final by themselves")
+		s.skipLive("its blocks become final automatically")
 		options := tempo.Options{Vault: s.address}
 		node, err := tempo.Dial(t.Context(), s.url, options)
 		require.NoError(t, err)

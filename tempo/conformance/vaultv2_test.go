@@ -147,7 +147,7 @@ func TestVaultFeeGas(t *testing.T) {
 // The logs alone give exact balances, whether the fees leave the vault or stay in it.
 func TestVaultFeesAreFollowed(t *testing.T) {
 	inVaultsV2(t, func(t *testing.T, s *vaultFixture) {
-		s.skipLive("its blocks become final by themselves")
+		s.skipLive("its blocks become final automatically")
 		s.finalize(nil)
 		f := followWith(t, s.url, tempo.Finalized, tempo.Options{Vault: s.address})
 		f.reaches(s.head())

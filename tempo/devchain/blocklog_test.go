@@ -87,14 +87,14 @@ func threePayments(t testing.TB) []byte {
 }
 
 // refuses checks that a log is rejected with the given texts and left unchanged.
-func refuses(t testing.TB, log []byte, says ...string) {
+func refuses(t testing.TB, log []byte, texts ...string) {
 	t.Helper()
 	dir := dirWithLog(t, log)
 	err := openError(t, storedIn(dir))
 	if err == nil {
-		t.Fatalf("the log was accepted, expected error: %s", strings.Join(says, ", "))
+		t.Fatalf("the log was accepted, expected error: %s", strings.Join(texts, ", "))
 	}
-	for _, want := range append(says, logFile(dir)) {
+	for _, want := range append(texts, logFile(dir)) {
 		if !strings.Contains(err.Error(), want) {
 			t.Fatalf("the error does not contain %q: %v", want, err)
 		}

@@ -119,14 +119,14 @@ func TestChainGoesOn(t *testing.T) {
 	late.ValidAfter = uint64(c.clock.Unix()) + 60
 	waiting := c.send(c.sponsored(late, c.alice))
 	c.mine()
-	said := c.dump()
+	original := c.dump()
 	c.holds(c.carol, uint256.NewInt(77))
 
 	for range 3 {
 		height := c.Height()
 		c = c.restart(live...)
-		if again := c.dump(); again != said {
-			t.Fatalf("after a restart the chain returns\n%s\nbefore\n%s", again, said)
+		if again := c.dump(); again != original {
+			t.Fatalf("after a restart the chain returns\n%s\nbefore\n%s", again, original)
 		}
 		if _, _, err := c.client.TransactionByHash(t.Context(), waiting); err == nil {
 			t.Error("a pending transaction survived the restart")
@@ -138,7 +138,7 @@ func TestChainGoesOn(t *testing.T) {
 		if next := c.header(int64(height) + 1); next.ParentHash != head.Hash() || next.Time <= head.Time {
 			t.Errorf("block %d does not follow block %d", next.Number, head.Number)
 		}
-		said = c.dump()
+		original = c.dump()
 	}
 	c.holds(c.bob, usd(18))
 }
@@ -154,10 +154,10 @@ func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
 	for nonce := range uint64(3) {
 		c.send(c.sign(draft(nonce, pay(c.bob, usd(1))), c.alice))
 		c.mine()
-		heard := <-heads
+		published := <-heads
 		copied := start(t, storedIn(dirWithLog(t, readLog(t, dir))))
-		if head := copied.header(int64(copied.Height())); head.Hash() != heard.Hash() {
-			t.Errorf("the copy ends with block %d, but %s was published", head.Number, heard.Number)
+		if head := copied.header(int64(copied.Height())); head.Hash() != published.Hash() {
+			t.Errorf("the copy ends with block %d, but %s was published", head.Number, published.Number)
 		}
 		copied.holds(c.bob, usd(6+nonce))
 	}
@@ -200,7 +200,7 @@ func TestWhatMayChange(t *testing.T) {
 	for range 5 {
 		c.mine()
 	}
-	said := c.dump()
+	original := c.dump()
 	c = c.restart(func(cfg *devchain.Config) {
 		cfg.Alloc = nil
 		cfg.Manual = false
@@ -208,7 +208,7 @@ func TestWhatMayChange(t *testing.T) {
 		cfg.FinalityLag = 3
 		cfg.PoolLimit = 1
 	})
-	if c.dump() != said {
+	if c.dump() != original {
 		t.Error("the blocks changed")
 	}
 	if n := c.finalized(); n != 2 {
@@ -219,7 +219,7 @@ func TestWhatMayChange(t *testing.T) {
 		t.Errorf("next block at %s, want %s: nanoseconds of the genesis time count", next, want)
 	}
 	c = c.restart(func(cfg *devchain.Config) { cfg.GenesisTime = genesisTime.Add(time.Nanosecond) })
-	if c.dump() != said {
+	if c.dump() != original {
 		t.Error("the blocks changed with the genesis time given")
 	}
 }

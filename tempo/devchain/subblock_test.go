@@ -394,9 +394,9 @@ func TestSubBlocksGoOn(t *testing.T) {
 		t.Fatalf("%d transactions in the block", n)
 	}
 	c.mine()
-	said := c.dump()
+	original := c.dump()
 	next := c.restart(beforeT4, withBaseFee(gwei20))
-	if next.dump() != said {
+	if next.dump() != original {
 		t.Error("the chain came out otherwise")
 	}
 	next.sendTo(first, next.sign(priced(draftFor(first, 1, pay(c.bob, usd(1)))), devAccount(t)))

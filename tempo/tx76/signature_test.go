@@ -202,7 +202,7 @@ func TestWebAuthn(t *testing.T) {
 		flags byte
 		want  string
 	}{
-		"nobody there":         {0x00, "neither user presence nor verification"},
+		"no user present":      {0x00, "neither user presence nor verification"},
 		"attested credentials": {0x41, "attested credentials"},
 		"extensions":           {0x81, "extensions"},
 	} {
