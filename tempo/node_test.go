@@ -17,7 +17,7 @@ func TestANodesURLIsWrittenAsItsErrorsSay(t *testing.T) {
 
 	_, err = newNode("ftp://"+address, "")
 	require.ErrorContains(t, err, `has the unsupported scheme "ftp": use `)
-	_, schemes, _ := strings.Cut(err.Error(), ", use ")
+	_, schemes, _ := strings.Cut(err.Error(), ": use ")
 	right := []string{example}
 	for _, scheme := range regexp.MustCompile(", | or ").Split(schemes, -1) {
 		right = append(right, scheme+"://"+address)

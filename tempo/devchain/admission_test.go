@@ -102,7 +102,7 @@ func TestAdmissionRefusesSignatures(t *testing.T) {
 
 	var hash common.Hash
 	err = c.rpc.Call(&hash, "eth_sendRawTransaction", hexutil.Bytes{0x02, 0xc0})
-	refusedWith(t, err, "type byte 0x02, want 0x76")
+	refusedWith(t, err, "type byte 0x02, expected 0x76")
 }
 
 // Some wallets write v as 0 or 1. The transaction gets the hash of the normalized form, as on a node.
