@@ -3,6 +3,7 @@ package tempo
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
@@ -170,17 +172,8 @@ func applyResults(queries []logQuery) error {
 		if touched[b] == nil {
 			touched[b] = new(accountChanges)
 		}
-		logs := newLogCursor(q.result)
-		for logs.next() {
-			if logs.log.BlockHash != b.Hash {
-				return fmt.Errorf("logs of block %s include a log of block %s: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
-			}
-			if err := b.applyLog(q.kind, &logs.log, touched[b]); err != nil {
-				return err
-			}
-		}
-		if !logs.End() {
-			return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errResultFormat)
+		if err := b.eachLog(q.result, func(log *types.Log) error { return b.applyLog(q.kind, log, touched[b]) }); err != nil {
+			return err
 		}
 	}
 	for b, t := range touched {
@@ -191,15 +184,32 @@ func applyResults(queries []logQuery) error {
 	return nil
 }
 
+// eachLog calls visit for each log in the result of a query for the block. Any error is an [ErrBadAnswer].
+func (b *block) eachLog(result json.RawMessage, visit func(*types.Log) error) error {
+	if len(result) == 0 {
+		return nil
+	}
+	err := readLogs(jx.DecodeBytes(result), func(log *types.Log) error {
+		if log.BlockHash != b.Hash {
+			return fmt.Errorf("a log belongs to block %s", log.BlockHash)
+		}
+		return visit(log)
+	})
+	if err != nil {
+		return fmt.Errorf("logs of block %s: %v: %w", b.Hash, err, ErrBadAnswer)
+	}
+	return nil
+}
+
 func (b *block) applyLog(kind int, log *types.Log, touched *accountChanges) error {
 	switch kind {
 	case nonceLogs:
 		use, ok := parseNonceOutcome(log, b.Header)
 		if !ok {
-			return fmt.Errorf("block %s has a nonce precompile log that is not a NonceIncremented event: %w", b.Hash, ErrBadAnswer)
+			return errors.New("a log of the nonce precompile is not a NonceIncremented event")
 		}
 		if n := len(b.outcomes); n > 0 && b.outcomes[n-1].TxIndex >= use.TxIndex {
-			return fmt.Errorf("logs of block %s are out of order: %w", b.Hash, ErrBadAnswer)
+			return errors.New("the logs are out of order")
 		}
 		b.outcomes = append(b.outcomes, use)
 	case vaultLogs:

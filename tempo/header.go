@@ -8,6 +8,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
@@ -42,35 +43,33 @@ type rpcHeader struct {
 }
 
 // read implements [resultReader].
-func (h *rpcHeader) read(c *wire.Cursor) {
-	*h = rpcHeader{}
-	if c.Null() {
-		return
+func (h *rpcHeader) read(d *jx.Decoder) error {
+	if *h = (rpcHeader{found: d.Next() != jx.Null}); !h.found {
+		return d.Null()
 	}
-	h.found = true
 	has := 0
-	for more := c.Begin('{'); more; more = c.More('}') {
-		switch string(c.Key()) {
+	err := d.ObjBytes(func(d *jx.Decoder, key []byte) error {
+		switch string(key) {
 		case "number":
-			h.Number = c.Quantity()
 			has |= 1
+			return wire.Quantity(d, &h.Number)
 		case "hash":
-			h.Hash = c.Hash()
 			has |= 2
+			return wire.Hex(d, h.Hash[:])
 		case "parentHash":
-			h.Parent = c.Hash()
 			has |= 4
+			return wire.Hex(d, h.Parent[:])
 		case "timestamp":
-			h.Time = c.Quantity()
 			has |= 8
+			return wire.Quantity(d, &h.Time)
 		case "logsBloom":
 			h.bloom = new(types.Bloom)
-			c.Hex(h.bloom[:])
-		default:
-			c.Skip()
+			return wire.Hex(d, h.bloom[:])
 		}
-	}
+		return d.Skip()
+	})
 	h.complete = has == 15 && h.Hash != common.Hash{}
+	return err
 }
 
 // check returns an error if the block was not found or is incomplete. what describes the block in the error.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
+	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
@@ -141,60 +142,62 @@ func writeRequest(queries []query) ([]byte, error) {
 	return append(text, ']'), nil
 }
 
+var errNotJSONRPC = errors.New("the body is not a JSON-RPC response")
+
 // readResponses parses a response body into one response for each query. The results alias text.
-func readResponses(text []byte, responses []response) error {
-	cursor := wire.NewCursor(text)
-	c := &cursor
+func readResponses(text []byte, responses []response) (err error) {
 	for i := range responses {
 		responses[i] = response{err: errMissingResult}
 	}
+	read := func(d *jx.Decoder) error {
+		id, r, err := readResponse(d)
+		if len(responses) == 1 && r.result == nil {
+			id = 1 // an error without an id refers to the whole request, and so to its only query
+		}
+		if id >= 1 && id <= uint64(len(responses)) {
+			responses[id-1] = r
+		}
+		return err
+	}
+	d := jx.DecodeBytes(text)
 	switch {
 	case len(responses) == 1:
-		// An error without an id refers to the whole request, and so to this query.
-		if id, a := readResponse(c); id == 1 || a.result == nil {
-			responses[0] = a
-		}
-	case c.Peek() == '{':
-		c.Skip() // an error for the whole batch
+		err = read(d)
+	case d.Next() == jx.Object:
+		err = d.Skip() // an error for the whole batch
 	default:
-		for more := c.Begin('['); more; more = c.More(']') {
-			if c.Null() {
-				continue
+		err = d.Arr(func(d *jx.Decoder) error {
+			if d.Next() == jx.Null {
+				return d.Null()
 			}
-			if id, a := readResponse(c); id >= 1 && id <= uint64(len(responses)) {
-				responses[id-1] = a
-			}
-		}
+			return read(d)
+		})
 	}
 	switch {
-	case c.End():
-		return nil
-	case c.Cut():
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return io.ErrUnexpectedEOF
-	default:
-		return errResultFormat
+	case err != nil || !errors.Is(d.Skip(), io.EOF):
+		return errNotJSONRPC
 	}
+	return nil
 }
 
 // readResponse parses one response. id is 0 if it is missing or not a number.
-func readResponse(c *wire.Cursor) (id uint64, a response) {
-	a.err = rpc.ErrNoResult
-	for more := c.Begin('{'); more; more = c.More('}') {
-		switch string(c.Key()) {
-		case "id":
-			id, _ = strconv.ParseUint(string(c.Skip()), 10, 64)
-		case "result":
-			a.result, a.err = c.Skip(), nil
-		case "error":
-			if c.Null() {
-				continue
-			}
-			a.result, a.err = nil, readError(c.Skip())
-		default:
-			c.Skip()
+func readResponse(d *jx.Decoder) (id uint64, r response, err error) {
+	r.err = rpc.ErrNoResult
+	err = d.ObjBytes(func(d *jx.Decoder, key []byte) error {
+		value, err := d.Raw()
+		switch {
+		case string(key) == "id":
+			id, _ = strconv.ParseUint(string(value), 10, 64)
+		case string(key) == "result":
+			r = response{result: json.RawMessage(value)}
+		case string(key) == "error" && value.Type() != jx.Null:
+			r = response{err: readError(value)}
 		}
-	}
-	return id, a
+		return err
+	})
+	return id, r, err
 }
 
 // readError parses a JSON-RPC error object.

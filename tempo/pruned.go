@@ -8,6 +8,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -30,26 +31,22 @@ const (
 type firstTransaction common.Hash
 
 // read implements [resultReader] for eth_getBlockByNumber.
-func (f *firstTransaction) read(c *wire.Cursor) {
+func (f *firstTransaction) read(d *jx.Decoder) error {
 	*f = firstTransaction{}
-	if c.Null() {
-		return
+	if d.Next() == jx.Null {
+		return d.Null()
 	}
-	for more := c.Begin('{'); more; more = c.More('}') {
-		if string(c.Key()) != "transactions" {
-			c.Skip()
-			continue
+	return d.ObjBytes(func(d *jx.Decoder, key []byte) error {
+		if string(key) != "transactions" {
+			return d.Skip()
 		}
-		first := true
-		for more := c.Begin('['); more; more = c.More(']') {
-			if first {
-				*f = firstTransaction(c.Hash())
-				first = false
-			} else {
-				c.Skip()
+		return d.Arr(func(d *jx.Decoder) error {
+			if *f != (firstTransaction{}) {
+				return d.Skip()
 			}
-		}
-	}
+			return wire.Hex(d, f[:])
+		})
+	})
 }
 
 // KeepsReceipts reports whether the node has the receipts of the blocks from number on. A node that has pruned them

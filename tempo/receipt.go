@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -23,42 +25,37 @@ type receipt struct {
 }
 
 // read implements [resultReader] for eth_getTransactionReceipt.
-func (r *receipt) read(c *wire.Cursor) {
-	*r = receipt{}
-	if c.Null() {
-		return
+func (r *receipt) read(d *jx.Decoder) error {
+	if *r = (receipt{found: d.Next() != jx.Null}); !r.found {
+		return d.Null()
 	}
-	r.found = true
-	has := 0
-	for more := c.Begin('{'); more; more = c.More('}') {
-		switch string(c.Key()) {
+	has, status := 0, uint64(0)
+	err := d.ObjBytes(func(d *jx.Decoder, key []byte) error {
+		switch string(key) {
 		case "transactionHash":
-			r.tx = c.Hash()
 			has |= 1
+			return wire.Hex(d, r.tx[:])
 		case "blockHash":
-			r.block = c.Hash()
 			has |= 2
+			return wire.Hex(d, r.block[:])
 		case "status":
-			r.success = c.Quantity() == 1
 			has |= 4
+			return wire.Quantity(d, &status)
 		case "blockNumber":
-			r.number = c.Quantity()
+			return wire.Quantity(d, &r.number)
 		case "gasUsed":
-			r.gas = c.Quantity()
+			return wire.Quantity(d, &r.gas)
 		case "logs":
-			logs := newLogCursor(c.Skip())
-			for logs.next() {
-				r.transfers.add(&logs.log)
-			}
-			if !logs.End() {
-				c.Fail()
-			}
 			has |= 8
-		default:
-			c.Skip()
+			return readLogs(d, func(log *types.Log) error {
+				r.transfers.add(log)
+				return nil
+			})
 		}
-	}
-	r.complete = has == 15
+		return d.Skip()
+	})
+	r.complete, r.success = has == 15, status == 1
+	return err
 }
 
 // check returns an error unless r is the complete receipt of the transaction and block of o.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/allegro-p2p/allegro/tempo/internal/wire"
+	"github.com/go-faster/jx"
 )
 
 // maxBatch is the largest number of calls in one request. Nodes limit a batch to about 1,000 calls and its response to
@@ -34,7 +34,7 @@ type query struct {
 
 // resultReader is a result that decodes itself from JSON. It must not retain the input.
 type resultReader interface {
-	read(*wire.Cursor)
+	read(*jx.Decoder) error
 }
 
 // response is the raw result or the error of one query.
@@ -167,21 +167,16 @@ func batchRejected(responses []response) bool {
 	return slices.ContainsFunc(responses, func(a response) bool { return errors.Is(a.err, errMissingResult) })
 }
 
-var errResultFormat = errors.New("the result has an unexpected format")
-
-func decode(result json.RawMessage, into any) error {
+func decode(result json.RawMessage, into any) (err error) {
 	switch into := into.(type) {
 	case *json.RawMessage:
 		*into = result
-		return nil
 	case resultReader:
-		text := wire.NewCursor(result)
-		if into.read(&text); !text.End() {
-			return fmt.Errorf("%w: %w", ErrBadAnswer, errResultFormat)
-		}
-		return nil
+		err = into.read(jx.DecodeBytes(result))
+	default:
+		err = json.Unmarshal(result, into)
 	}
-	if err := json.Unmarshal(result, into); err != nil {
+	if err != nil {
 		return fmt.Errorf("%w: %v", ErrBadAnswer, err)
 	}
 	return nil

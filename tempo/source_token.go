@@ -178,35 +178,35 @@ func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []b
 }
 
 // applyTransferLogs adds the senders' transfers in an eth_getLogs result to the block's outcomes.
-func (b *block) applyTransferLogs(text json.RawMessage) error {
-	logs := newLogCursor(text)
+func (b *block) applyTransferLogs(result json.RawMessage) error {
+	var current *tx76.Outcome // the outcome to which transfers belong
 	var transfers txTransfers
-	at := 0
-	for more := logs.next(); more; {
-		tx, hash := logs.log.TxIndex, logs.log.TxHash
-		for transfers.reset(); more && logs.log.TxIndex == tx; more = logs.next() {
-			if logs.log.BlockHash != b.Hash || logs.log.TxHash != hash {
-				return fmt.Errorf("logs of block %s include a log of block %s, or two transactions with the same index: %w", b.Hash, logs.log.BlockHash, ErrBadAnswer)
-			}
-			transfers.add(&logs.log)
+	flush := func() {
+		if current != nil && transfers.hasMemoFrom(current.Sender) {
+			current.Success = true // a revert would have discarded the logs
+			transfers.fillOutcome(current)
 		}
-		for at < len(b.outcomes) && b.outcomes[at].TxIndex < uint64(tx) {
-			at++
-		}
-		if at == len(b.outcomes) || b.outcomes[at].TxIndex != uint64(tx) || b.outcomes[at].Partial {
-			continue // the transaction used no followed nonce key, or a lane that this peer does not hold
-		}
-		if o := &b.outcomes[at]; o.TxHash != hash {
-			return fmt.Errorf("logs of block %s include two transactions with the same index: %w", b.Hash, ErrBadAnswer)
-		} else if transfers.hasMemoFrom(o.Sender) {
-			o.Success = true // a revert would have discarded the logs
-			transfers.fillOutcome(o)
-		}
+		transfers.reset()
 	}
-	if !logs.End() {
-		return fmt.Errorf("logs of block %s: %w: %w", b.Hash, ErrBadAnswer, errResultFormat)
-	}
-	return nil
+	rest := b.outcomes
+	err := b.eachLog(result, func(log *types.Log) error {
+		for len(rest) > 0 && rest[0].TxIndex < uint64(log.TxIndex) {
+			rest = rest[1:]
+		}
+		switch {
+		case len(rest) == 0 || rest[0].TxIndex != uint64(log.TxIndex) || rest[0].Partial:
+			return nil // the transaction used no followed nonce key, or a lane that this peer does not hold
+		case rest[0].TxHash != log.TxHash:
+			return errors.New("two transactions have the same index")
+		case current != &rest[0]:
+			flush()
+			current = &rest[0]
+		}
+		transfers.add(log)
+		return nil
+	})
+	flush()
+	return err
 }
 
 func (tokenSource) changedTokens(context.Context, *Follower, Header) []common.Address { return nil }

@@ -84,5 +84,5 @@ func isInvalidResponse(err error) bool {
 	}
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	_, kind := errors.AsType[*json.UnmarshalTypeError](err)
-	return syntax || kind || errors.Is(err, rpc.ErrNoResult) || errors.Is(err, errMissingResult) || errors.Is(err, errResultFormat)
+	return syntax || kind || errors.Is(err, rpc.ErrNoResult) || errors.Is(err, errMissingResult) || errors.Is(err, errNotJSONRPC)
 }

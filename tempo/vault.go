@@ -2,6 +2,7 @@ package tempo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -128,7 +129,7 @@ func (b *block) applyVaultLog(log *types.Log, touched *accountChanges) error {
 	}
 	m, ok := parseVaultMove(log)
 	if !ok {
-		return fmt.Errorf("block %s has a malformed vault log: %w", b.Hash, ErrBadAnswer)
+		return errors.New("a log of the vault is malformed")
 	}
 	if m.id != (common.Hash{}) {
 		b.outcomes = append(b.outcomes, m.outcome(log, b.Header))

@@ -2,6 +2,7 @@ package devchain
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rpc"
+	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
@@ -62,34 +64,39 @@ type fastCall struct {
 // read takes the calls out of a request, and tells whether they all are of the methods that
 // are answered here, with the arguments that they have.
 func (j *fastRequest) read(s *server, body []byte) bool {
-	c := wire.NewCursor(body)
-	if j.batch = c.Peek() == '['; !j.batch {
-		return j.readCall(s, &c) && c.End()
-	}
-	for more := c.Begin('['); more; more = c.More(']') {
-		if !j.readCall(s, &c) {
-			return false
+	d := jx.DecodeBytes(body)
+	read := func(d *jx.Decoder) error {
+		if !j.readCall(s, d) {
+			return errors.ErrUnsupported
 		}
+		return nil
 	}
-	return c.End() && len(j.calls) > 0 && len(j.calls) <= maxBatchItems
+	var err error
+	if j.batch = d.Next() == jx.Array; j.batch {
+		err = d.Arr(read)
+	} else {
+		err = read(d)
+	}
+	return err == nil && errors.Is(d.Skip(), io.EOF) && len(j.calls) > 0 && len(j.calls) <= maxBatchItems
 }
 
 // readCall takes one call.
-func (j *fastRequest) readCall(s *server, c *wire.Cursor) bool {
+func (j *fastRequest) readCall(s *server, d *jx.Decoder) bool {
 	var id, method, params []byte
-	for more := c.Begin('{'); more; more = c.More('}') {
-		switch string(c.Key()) {
+	err := d.ObjBytes(func(d *jx.Decoder, key []byte) (err error) {
+		switch string(key) {
 		case "id":
-			id = c.Skip()
+			id, err = d.Raw()
 		case "method":
-			method = c.String()
+			method, err = d.StrBytes()
 		case "params":
-			params = c.Skip()
+			params, err = d.Raw()
 		default:
-			c.Skip()
+			err = d.Skip()
 		}
-	}
-	if c.Failed() || len(id) == 0 || string(id) == "null" {
+		return err
+	})
+	if err != nil || len(id) == 0 || string(id) == "null" {
 		return false
 	}
 	call, eth := fastCall{id: id}, &ethAPI{chain: s.chain, server: s}
@@ -128,14 +135,17 @@ func (j *fastRequest) readCall(s *server, c *wire.Cursor) bool {
 }
 
 // readRaw takes the one argument of eth_sendRawTransaction.
-func readRaw(params []byte) ([]byte, bool) {
-	c := wire.NewCursor(params)
-	if !c.Begin('[') {
-		return nil, false
-	}
-	digits, ok := bytes.CutPrefix(c.String(), []byte("0x"))
-	raw := make([]byte, len(digits)/2)
-	return raw, ok && len(digits)%2 == 0 && wire.Unhex(raw, digits) && !c.More(']') && c.End()
+func readRaw(params []byte) (raw []byte, ok bool) {
+	args := 0
+	err := jx.DecodeBytes(params).Arr(func(d *jx.Decoder) error {
+		args++
+		digits, err := wire.Digits(d)
+		if err == nil {
+			raw, err = hex.AppendDecode(nil, digits)
+		}
+		return err
+	})
+	return raw, err == nil && args == 1
 }
 
 // run carries the calls out and returns the answer.

@@ -8,10 +8,10 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/go-faster/jx"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 
-	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
@@ -113,7 +113,7 @@ func TestReadLogsOfStrangers(t *testing.T) {
 	}
 }
 
-// logFields holds the fields of a log that the cursor reads.
+// logFields holds the fields of a log that readLogs reads.
 type logFields struct {
 	Address     common.Address `json:"address"`
 	Topics      []common.Hash  `json:"topics"`
@@ -125,16 +125,15 @@ type logFields struct {
 	Index       hexutil.Uint   `json:"logIndex"`
 }
 
-// Any JSON that the cursor accepts as logs decodes to the same values with encoding/json.
+// Any JSON that readLogs accepts as logs decodes to the same values with encoding/json.
 func FuzzLogs(f *testing.F) {
 	_, _, moves := blockOfLogs(f, 1)
 	f.Add(moves)
 	f.Add([]byte(`[]`))
 	f.Add([]byte(` [ {"removed": false, "x": {"a": ["]"]}} ]`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		c := wire.NewCursor(text)
 		var logs logList
-		if logs.read(&c); !c.End() || !json.Valid(text) {
+		if logs.read(jx.DecodeBytes(text)) != nil || !json.Valid(text) {
 			return
 		}
 		var want []logFields
