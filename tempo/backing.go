@@ -50,10 +50,10 @@ func (c *Chain) Backing(ctx context.Context, block Header, token common.Address)
 	if known {
 		return b, nil
 	}
-	var answer hexutil.Bytes
-	err := c.call(ctx, callQuery(block, c.opts.Vault, encodeCall(selectorBacking, addressWord(token)), &answer))
+	var result hexutil.Bytes
+	err := c.call(ctx, callQuery(block, c.opts.Vault, encodeCall(selectorBacking, addressWord(token)), &result))
 	if err == nil {
-		err = b.decode(answer)
+		err = b.decode(result)
 	}
 	if err != nil {
 		return Backing{}, fmt.Errorf("reading the vault's backing in %s at block %d: %w", token, block.Number, err)
@@ -63,16 +63,16 @@ func (c *Chain) Backing(ctx context.Context, block Header, token common.Address)
 }
 
 // decode fills b from the result of the contract's backing function.
-func (b *Backing) decode(answer []byte) (err error) {
-	if len(answer) != 5*32 {
-		return fmt.Errorf("the vault returned %d bytes for its backing, expected five words: %w", len(answer), ErrBadAnswer)
+func (b *Backing) decode(result []byte) (err error) {
+	if len(result) != 5*32 {
+		return fmt.Errorf("the vault returned %d bytes for its backing, expected five words: %w", len(result), ErrBadAnswer)
 	}
-	if b.policy, err = DecodeUint64(answer[64:96]); err != nil {
+	if b.policy, err = DecodeUint64(result[64:96]); err != nil {
 		return fmt.Errorf("policy: %w: %v", ErrBadAnswer, err)
 	}
-	b.Held.SetBytes32(answer[:32])
-	b.Owed.SetBytes32(answer[32:64])
-	b.Frozen, b.Paused = common.Hash(answer[96:128]) != common.Hash{}, common.Hash(answer[128:]) != common.Hash{}
+	b.Held.SetBytes32(result[:32])
+	b.Owed.SetBytes32(result[32:64])
+	b.Frozen, b.Paused = common.Hash(result[96:128]) != common.Hash{}, common.Hash(result[128:]) != common.Hash{}
 	return nil
 }
 

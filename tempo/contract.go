@@ -36,19 +36,19 @@ func (c *Chain) IsContract(ctx context.Context, account common.Address) (bool, e
 
 // View calls a contract at the latest block and returns the result. The error is a [RevertError] if the call reverts.
 func (c *Chain) View(ctx context.Context, contract common.Address, input []byte) ([]byte, error) {
-	var answer hexutil.Bytes
-	err := c.call(ctx, query{"eth_call", []any{callMsg{To: contract, Data: input}, Latest}, &answer})
+	var result hexutil.Bytes
+	err := c.call(ctx, query{"eth_call", []any{callMsg{To: contract, Data: input}, Latest}, &result})
 	if revert, ok := revertOf(err); ok {
 		return nil, revert
 	}
-	return answer, err
+	return result, err
 }
 
 // ViewAt calls a contract at the given block and returns the result.
 func (c *Chain) ViewAt(ctx context.Context, block Header, contract common.Address, input []byte) ([]byte, error) {
-	var answer hexutil.Bytes
-	err := c.call(ctx, callQuery(block, contract, input, &answer))
-	return answer, err
+	var result hexutil.Bytes
+	err := c.call(ctx, callQuery(block, contract, input, &result))
+	return result, err
 }
 
 // transactPoll is the interval at which the receipt of a submitted transaction is polled.

@@ -21,7 +21,7 @@ const creationRanges = 64
 // with the expected code: only then is the log by which the transaction was found known to be genuine.
 //
 // The error is [ErrForeignCreation] if the chain shows that the vault was created in another way. Any other error
-// means that the node cannot tell, usually because it has pruned that part of the chain.
+// means that the node lacks the data, usually because it has pruned that part of the chain.
 func (c *Chain) VaultCreation(ctx context.Context, vault common.Address) ([]byte, error) {
 	log, err := c.constructorLog(ctx, vault)
 	if err != nil {

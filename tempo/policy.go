@@ -136,12 +136,12 @@ func (p *policyUpdates) add(log *types.Log) {
 
 // revertOf returns the revert in the error of an eth_call, if it was one.
 func revertOf(err error) (*RevertError, bool) {
-	answer, ok := errors.AsType[*nodeError](err)
-	if !ok || answer.code != codeRevert {
+	result, ok := errors.AsType[*nodeError](err)
+	if !ok || result.code != codeRevert {
 		return nil, false
 	}
-	revert := &RevertError{Message: answer.message}
-	if text, ok := answer.data.(string); ok {
+	revert := &RevertError{Message: result.message}
+	if text, ok := result.data.(string); ok {
 		// Invalid hex counts as no data. The message is still useful.
 		revert.Data, _ = hexutil.Decode(text)
 	}

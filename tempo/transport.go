@@ -57,11 +57,11 @@ func classify(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if answer, ok := errors.AsType[*nodeError](err); ok {
-		return answer
+	if result, ok := errors.AsType[*nodeError](err); ok {
+		return result
 	}
-	if answer, ok := errors.AsType[rpc.Error](err); ok {
-		out := &nodeError{code: answer.ErrorCode(), message: answer.Error()}
+	if result, ok := errors.AsType[rpc.Error](err); ok {
+		out := &nodeError{code: result.ErrorCode(), message: result.Error()}
 		if detail, ok := errors.AsType[rpc.DataError](err); ok {
 			out.data = detail.ErrorData()
 		}

@@ -59,28 +59,28 @@ func (c *Chain) vaultQuery(block Header, token, owner common.Address, into *hexu
 }
 
 // decodeVault fills a from the vault's account record: balance, next nonce and exit time.
-func (a *Account) decodeVault(answer []byte) error {
-	if len(answer) != 3*32 {
-		return fmt.Errorf("the vault returned %d bytes for an account, expected three words: %w", len(answer), ErrBadAnswer)
+func (a *Account) decodeVault(result []byte) error {
+	if len(result) != 3*32 {
+		return fmt.Errorf("the vault returned %d bytes for an account, expected three words: %w", len(result), ErrBadAnswer)
 	}
-	next, err := DecodeUint64(answer[32:64])
+	next, err := DecodeUint64(result[32:64])
 	if err != nil {
 		return fmt.Errorf("position in the vault: %w: %v", ErrBadAnswer, err)
 	}
-	a.Balance.SetBytes32(answer[:32])
-	a.Nonce, a.Exiting = next, common.Hash(answer[64:]) != common.Hash{}
+	a.Balance.SetBytes32(result[:32])
+	a.Nonce, a.Exiting = next, common.Hash(result[64:]) != common.Hash{}
 	return nil
 }
 
 // ExitingAt reports whether an owner has a pending exit from the vault for a token, at the block with the given number
 // and hash. It returns the same errors as [Chain.Account].
 func (c *Chain) ExitingAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (bool, error) {
-	var answer hexutil.Bytes
-	if err := c.call(ctx, c.vaultQuery(Header{Number: number, Hash: hash}, token, owner, &answer)); err != nil {
+	var result hexutil.Bytes
+	if err := c.call(ctx, c.vaultQuery(Header{Number: number, Hash: hash}, token, owner, &result)); err != nil {
 		return false, fmt.Errorf("reading the exit of %s at block %d: %w", owner, number, err)
 	}
 	var a Account
-	err := a.decodeVault(answer)
+	err := a.decodeVault(result)
 	return a.Exiting, err
 }
 

@@ -16,10 +16,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
-// serveOften answers a request over HTTP if it holds nothing but what the peers of a busy
-// chain ask all the time: for the newest blocks, their logs and receipts, and to take transactions.
-// go-ethereum's server answers everything, but it copies long answers several times and takes
-// the transactions of a batch one after the other. false leaves the request to it.
+// serveFastPath serves an HTTP request that contains only the frequent calls of a busy chain: reads of blocks, logs and
+// receipts, and transaction submissions. It returns false for any other request, which go-ethereum's server then
+// handles. That server copies large responses several times and verifies the transactions of a batch sequentially; with
+// eight followers, using it for everything adds about a quarter to BenchmarkSettledPayments.
 func (s *server) serveFastPath(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost || r.Header.Get("Content-Type") != "application/json" || r.ContentLength <= 0 || r.ContentLength > maxRequestBytes {
 		return false
@@ -29,40 +29,39 @@ func (s *server) serveFastPath(w http.ResponseWriter, r *http.Request) bool {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return true
 	}
-	var jobs fastRequest
-	if !jobs.read(s, body) {
+	var request fastRequest
+	if !request.read(s, body) {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		return false
 	}
-	answer, size := jobs.run(s), 0
-	for _, piece := range answer {
-		size += len(piece)
+	response, size := request.run(s), 0
+	for _, chunk := range response {
+		size += len(chunk)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Content-Length", strconv.Itoa(size))
-	for _, piece := range answer {
-		if _, err := w.Write(piece); err != nil {
-			return true // whoever asked is gone
+	for _, chunk := range response {
+		if _, err := w.Write(chunk); err != nil {
+			return true // the client has disconnected
 		}
 	}
 	return true
 }
 
-// jobs are the calls of one request.
+// fastRequest holds the calls of one request.
 type fastRequest struct {
 	batch bool
 	calls []fastCall
-	raws  [][]byte // the transactions of all calls that hand one over
+	raws  [][]byte // the transactions of all submissions
 }
 
-// job is one call. It either asks something, or hands over the next one of raws.
+// fastCall is one call. If query is nil, it submits the next transaction of raws.
 type fastCall struct {
 	id    []byte
 	query func() (jsonChunks, error)
 }
 
-// read takes the calls out of a request, and tells whether they all are of the methods that
-// are answered here, with the arguments that they have.
+// read parses a request, and reports whether the fast path supports all its calls and their arguments.
 func (j *fastRequest) read(s *server, body []byte) bool {
 	d := jx.DecodeBytes(body)
 	read := func(d *jx.Decoder) error {
@@ -80,7 +79,6 @@ func (j *fastRequest) read(s *server, body []byte) bool {
 	return err == nil && errors.Is(d.Skip(), io.EOF) && len(j.calls) > 0 && len(j.calls) <= maxBatchItems
 }
 
-// readCall takes one call.
 func (j *fastRequest) readCall(s *server, d *jx.Decoder) bool {
 	var id, method, params []byte
 	err := d.ObjBytes(func(d *jx.Decoder, key []byte) (err error) {
@@ -134,7 +132,7 @@ func (j *fastRequest) readCall(s *server, d *jx.Decoder) bool {
 	return true
 }
 
-// readRaw takes the one argument of eth_sendRawTransaction.
+// readRaw parses the single argument of eth_sendRawTransaction.
 func readRaw(params []byte) (raw []byte, ok bool) {
 	args := 0
 	err := jx.DecodeBytes(params).Arr(func(d *jx.Decoder) error {
@@ -148,17 +146,17 @@ func readRaw(params []byte) (raw []byte, ok bool) {
 	return raw, err == nil && args == 1
 }
 
-// run carries the calls out and returns the answer.
+// run executes the calls and returns the response.
 func (j *fastRequest) run(s *server) jsonChunks {
 	hashes, errs := s.chain.submit(j.raws, s.lane)
-	var answer jsonChunks
-	var piece []byte // what comes next in answer
-	size := 0        // of the results, which a batch has a limit for
+	var response jsonChunks
+	var chunk []byte // the next chunk of the response
+	size := 0        // total size of the results, which is limited for a batch
 	for i, call := range j.calls {
 		if j.batch {
-			piece = append(piece, "[,"[min(i, 1)])
+			chunk = append(chunk, "[,"[min(i, 1)])
 		}
-		piece = append(append(piece, `{"jsonrpc":"2.0","id":`...), call.id...)
+		chunk = append(append(chunk, `{"jsonrpc":"2.0","id":`...), call.id...)
 		var result jsonChunks
 		var err error
 		switch {
@@ -172,28 +170,28 @@ func (j *fastRequest) run(s *server) jsonChunks {
 			result, err = call.query()
 		}
 		if err != nil {
-			piece = appendError(append(piece, `,"error":`...), err)
+			chunk = appendError(append(chunk, `,"error":`...), err)
 			continue
 		}
-		piece = append(piece, `,"result":`...)
+		chunk = append(chunk, `,"result":`...)
 		for _, part := range result {
 			size += len(part)
 		}
 		if len(result) == 1 && len(result[0]) < 1_000 {
-			piece = append(piece, result[0]...)
+			chunk = append(chunk, result[0]...)
 		} else {
-			answer, piece = append(append(answer, piece), result...), nil
+			response, chunk = append(append(response, chunk), result...), nil
 		}
-		piece = append(piece, '}')
+		chunk = append(chunk, '}')
 	}
 	if j.batch {
-		piece = append(piece, ']')
+		chunk = append(chunk, ']')
 	}
-	return append(answer, piece)
+	return append(response, chunk)
 }
 
-// appendError writes an error object as go-ethereum's server does, and ends the answer.
-func appendError(piece []byte, err error) []byte {
+// appendError appends an error object in the format of go-ethereum's server, and closes the response.
+func appendError(chunk []byte, err error) []byte {
 	object := struct {
 		Code    int    `json:"code"`
 		Message string `json:"message"`
@@ -201,6 +199,6 @@ func appendError(piece []byte, err error) []byte {
 	if coded, ok := err.(rpc.Error); ok {
 		object.Code = coded.ErrorCode()
 	}
-	written, _ := json.Marshal(object) // an integer and a string
-	return append(append(piece, written...), '}')
+	written, _ := json.Marshal(object) // an integer and a string cannot fail to encode
+	return append(append(chunk, written...), '}')
 }

@@ -99,12 +99,12 @@ func TestServeOften(t *testing.T) {
 			return r
 		}
 		got, want := httptest.NewRecorder(), httptest.NewRecorder()
-		if often := chains[0].server.serveFastPath(got, ask()); often != step.often {
-			t.Fatalf("%s: answered here: %t", step.body, often)
+		if fast := chains[0].server.serveFastPath(got, ask()); fast != step.often {
+			t.Fatalf("%s: served by the fast path: %t", step.body, fast)
 		}
 		chains[1].server.rpc.ServeHTTP(want, ask())
 		if step.often && !reflect.DeepEqual(decoded(t, got), decoded(t, want)) {
-			t.Errorf("%s\nanswer %s\nwant   %s", step.body, got.Body, want.Body)
+			t.Errorf("%s\ngot  %s\nwant %s", step.body, got.Body, want.Body)
 		}
 	}
 	if height := chains[0].Height(); height != 7 || len(chains[0].byTx) != 3 {

@@ -12,34 +12,32 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
-// textBlocks is the number of the newest blocks that are kept as text.
+// cachedBlocks is the number of recent blocks whose JSON is cached.
 const cachedBlocks = 4
 
-// text is JSON in pieces, so that what several readers ask for is not copied for each.
-// Nobody may change it.
+// jsonChunks is JSON in several slices, so that cached parts are not copied for each reader. The slices must not be
+// modified.
 type jsonChunks [][]byte
 
-// none is what there is not.
 var jsonNull = jsonChunks{[]byte("null")}
 
 // MarshalJSON implements [json.Marshaler].
 func (t jsonChunks) MarshalJSON() ([]byte, error) { return slices.Concat(t...), nil }
 
-// blockText is the JSON of a block. Every peer reads that of the newest blocks, so it is
-// written once for all.
+// jsonCache holds the JSON of a recent block. Every peer reads the same recent blocks, so each is encoded only once.
 type jsonCache struct {
-	mu      sync.Mutex // guards what follows
-	enabled bool       // it is kept for the next reader
+	mu      sync.Mutex // guards the fields below
+	enabled bool       // false once the block is no longer recent
 	header  []byte     // the block with the hashes of its transactions
-	logs    []byte     // each with a comma behind it
-	ends    []int      // of each log in logs
+	logs    []byte     // each followed by a comma
+	ends    []int      // end offset of each log in logs
 }
 
-// keep makes the text one that is kept, or drops it.
-func (t *jsonCache) reset(yes bool) {
+// reset empties the cache, and enables or disables it.
+func (t *jsonCache) reset(enabled bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.enabled, t.header, t.logs, t.ends = yes, nil, nil, nil
+	t.enabled, t.header, t.logs, t.ends = enabled, nil, nil, nil
 }
 
 // headerOf returns the block with the hashes of its transactions.
@@ -56,14 +54,14 @@ func (t *jsonCache) headerOf(b *block) (jsonChunks, error) {
 	return jsonChunks{written}, err
 }
 
-// logsOf returns the block's logs and where each ends; nothing if they are not kept.
+// logsOf returns the JSON of the block's logs and the end offset of each, or nil if the cache is disabled.
 func (t *jsonCache) logsOf(b *block) ([]byte, []int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.enabled || t.logs != nil {
 		return t.logs, t.ends
 	}
-	const payment = 4 * 640 // bytes
+	const payment = 4 * 640 // approximate JSON size of a payment's logs
 	t.logs = make([]byte, 0, 16+payment*len(b.txs))
 	for _, tx := range b.txs {
 		for _, l := range tx.receipt.Logs {
@@ -74,14 +72,13 @@ func (t *jsonCache) logsOf(b *block) ([]byte, []int) {
 	return t.logs, t.ends
 }
 
-// appendLogs adds the logs of a block that pass the filter, each with a comma behind it, and
-// counts them.
+// appendLogs appends the block's matching logs, each followed by a comma, and returns their number.
 func (t jsonChunks) appendLogs(b *block, f *logFilter) (_ jsonChunks, found int) {
 	if !f.mayMatch(b.header.Bloom) {
 		return t, 0
 	}
-	kept, ends := b.cache.logsOf(b)
-	if kept == nil {
+	cached, ends := b.cache.logsOf(b)
+	if cached == nil {
 		var written []byte
 		for _, log := range f.in(b) {
 			written = append(appendLog(written, log), ',')
@@ -92,14 +89,14 @@ func (t jsonChunks) appendLogs(b *block, f *logFilter) (_ jsonChunks, found int)
 		}
 		return t, found
 	}
-	index, begin, from := 0, 0, -1 // of the log, of its text, and of the first of a piece
+	index, begin, from := 0, 0, -1 // the log's index, its offset, and the offset at which the current run of matches began
 	for _, tx := range b.txs {
 		for _, log := range tx.receipt.Logs {
 			switch matches := f.matches(log); {
 			case matches && from < 0:
 				from = begin
 			case !matches && from >= 0:
-				t, from = append(t, kept[from:begin]), -1
+				t, from = append(t, cached[from:begin]), -1
 			}
 			if from >= 0 {
 				found++
@@ -109,12 +106,12 @@ func (t jsonChunks) appendLogs(b *block, f *logFilter) (_ jsonChunks, found int)
 		}
 	}
 	if from >= 0 {
-		t = append(t, kept[from:])
+		t = append(t, cached[from:])
 	}
 	return t, found
 }
 
-// appendLog writes a log as go-ethereum does.
+// appendLog appends the same JSON as go-ethereum's encoder of logs, but without allocating.
 func appendLog(text []byte, l *types.Log) []byte {
 	text = wire.AppendHex(append(text, `{"address":`...), l.Address[:])
 	text = append(text, `,"topics":[`...)
@@ -134,8 +131,7 @@ func appendLog(text []byte, l *types.Log) []byte {
 	return append(text, `,"removed":false}`...)
 }
 
-// appendReceipt writes the receipt of a transaction in a block: Ethereum's fields, and who
-// paid the fee in what.
+// appendReceipt appends a transaction's receipt: Ethereum's fields, the fee payer and the fee token.
 func appendReceipt(text []byte, b *block, tx *includedTx) []byte {
 	r := tx.receipt
 	text = wire.AppendQuantity(append(text, `{"type":`...), uint64(r.Type))
@@ -143,12 +139,12 @@ func appendReceipt(text []byte, b *block, tx *includedTx) []byte {
 	text = wire.AppendQuantity(append(text, `,"cumulativeGasUsed":`...), r.CumulativeGasUsed)
 	text = wire.AppendHex(append(text, `,"logsBloom":`...), r.Bloom[:])
 	text = append(text, `,"logs":[`...)
-	if kept, ends := b.cache.logsOf(b); kept != nil && len(r.Logs) > 0 {
+	if cached, ends := b.cache.logsOf(b); cached != nil && len(r.Logs) > 0 {
 		first, begin := int(r.Logs[0].Index), 0
 		if first > 0 {
 			begin = ends[first-1]
 		}
-		text = append(text, kept[begin:ends[first+len(r.Logs)-1]-1]...) // without the last comma
+		text = append(text, cached[begin:ends[first+len(r.Logs)-1]-1]...) // without the last comma
 	} else {
 		for i, l := range r.Logs {
 			if i > 0 {
