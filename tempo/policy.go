@@ -136,12 +136,12 @@ func (p *policyUpdates) add(log *types.Log) {
 
 // revertOf returns the revert in the error of an eth_call, if it was one.
 func revertOf(err error) (*RevertError, bool) {
-	result, ok := errors.AsType[*nodeError](err)
-	if !ok || result.code != codeRevert {
+	nodeErr, ok := errors.AsType[*nodeError](err)
+	if !ok || nodeErr.code != codeRevert {
 		return nil, false
 	}
-	revert := &RevertError{Message: result.message}
-	if text, ok := result.data.(string); ok {
+	revert := &RevertError{Message: nodeErr.message}
+	if text, ok := nodeErr.data.(string); ok {
 		// Invalid hex counts as no data. The message is still useful.
 		revert.Data, _ = hexutil.Decode(text)
 	}

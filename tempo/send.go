@@ -56,8 +56,8 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 	}
 	errs := c.batchEach(ctx, queries)
 	for i, err := range errs {
-		if result, ok := errors.AsType[*nodeError](err); ok && result.kind() != ErrUnreachable {
-			errs[i] = fmt.Errorf("transaction %s: %w: node says %q", hashes[i], classifyRejection(result), result.message)
+		if nodeErr, ok := errors.AsType[*nodeError](err); ok && nodeErr.kind() != ErrUnreachable {
+			errs[i] = fmt.Errorf("transaction %s: %w: node says %q", hashes[i], classifyRejection(nodeErr), nodeErr.message)
 		} else if err == nil && got[i] != hashes[i] {
 			errs[i] = fmt.Errorf("submitted transaction %s but the node returned hash %s: %w", hashes[i], got[i], ErrBadAnswer)
 		}
@@ -66,8 +66,8 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 }
 
 // classifyRejection returns the sentinel error for a node's rejection of a transaction.
-func classifyRejection(result *nodeError) error {
-	text := strings.ToLower(result.message)
+func classifyRejection(nodeErr *nodeError) error {
+	text := strings.ToLower(nodeErr.message)
 	contains := func(known string) bool { return strings.Contains(text, known) }
 	switch {
 	case slices.ContainsFunc(checkNonceTexts, contains):

@@ -57,11 +57,11 @@ func classify(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if result, ok := errors.AsType[*nodeError](err); ok {
-		return result
+	if nodeErr, ok := errors.AsType[*nodeError](err); ok {
+		return nodeErr
 	}
-	if result, ok := errors.AsType[rpc.Error](err); ok {
-		out := &nodeError{code: result.ErrorCode(), message: result.Error()}
+	if nodeErr, ok := errors.AsType[rpc.Error](err); ok {
+		out := &nodeError{code: nodeErr.ErrorCode(), message: nodeErr.Error()}
 		if detail, ok := errors.AsType[rpc.DataError](err); ok {
 			out.data = detail.ErrorData()
 		}
