@@ -72,7 +72,7 @@ func conditionCauses() []cause {
 			require.NoError(w.t, alice.api.Post(w.t.Context(), api.RoutePayments, "", pay, new(document.Payment)))
 			w.until(dave, func(p *doctor.Peer) bool { return finding(p, "store", red) })
 		}},
-		{"chain", red, "no block yet", nil, func(w *fixture) {
+		{"chain", red, "has not reported a block yet", nil, func(w *fixture) {
 			w.home.Config().Chain.RPC = deadURL
 			w.opts.Running = w.dave().peer()
 		}},
