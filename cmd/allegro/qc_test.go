@@ -20,17 +20,17 @@ import (
 func TestQCVerify(t *testing.T) {
 	s := newScene(t)
 	network, file := s.networkPath(t), write(t, "qc.json", s.file(t))
-	says := []string{
+	want := []string{
 		"VALID: the quorum certificate of payment " + s.tx.ID().Hex(),
 		crypto.PubkeyToAddress(s.payer.PublicKey).Hex(), "0xd8dA6BF26964aF9D7eEd9e03E53415D37aA96045",
 		"10.50 pathUSD (10500000 units)", "0x20C0000000000000000000000000000000000000", "none",
 		"1893456000 (2030-01-01T00:00:00Z)", " (1), ", "3 of 4, the threshold is 3",
 		"epoch 1 of network demo, " + s.qc.Committee().ID().Hex(), "conditional until the chain includes the payment",
 	}
-	command(t, nil, "qc", "verify", file, "--network", network).expect(t, cli.ExitOK, says...)
-	command(t, bytes.NewReader(s.file(t)), "qc", "verify", "--network", network, "-").expect(t, cli.ExitOK, says...)
+	command(t, nil, "qc", "verify", file, "--network", network).expect(t, cli.ExitOK, want...)
+	command(t, bytes.NewReader(s.file(t)), "qc", "verify", "--network", network, "-").expect(t, cli.ExitOK, want...)
 	t.Setenv("ALLEGRO_NETWORK", network)
-	command(t, nil, "qc", "verify", file).expect(t, cli.ExitOK, says...)
+	command(t, nil, "qc", "verify", file).expect(t, cli.ExitOK, want...)
 
 	r := command(t, nil, "qc", "verify", "-o", "json", file)
 	r.expect(t, cli.ExitOK)

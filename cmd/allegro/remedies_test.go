@@ -143,14 +143,14 @@ func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
 // The errors about a balance in --alloc or --fund show the correct form.
 func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 	token := tempo.PathUSD.Hex()
-	for _, tt := range []struct{ wrong, says, right string }{
+	for _, tt := range []struct{ wrong, wantErr, right string }{
 		{`{"` + token + `": {"` + aliceText + `": 15}}`, `write its units like "10500000"`, `{"` + token + `": {"` + aliceText + `": "10500000"}}`},
 		{`["` + token + `"]`, `write them like {"0x…": …}`, `{"` + token + `": {}}`},
 		{`{"` + token + `": {}} {}`, "unexpected data after the balances: remove it", `{"` + token + `": {}}`},
 		{`{"` + token + `": {}, "` + token + `": {}}`, "list its accounts together", `{"` + token + `": {}}`},
 	} {
 		_, err := dev.ReadAlloc(write(t, "alloc.json", []byte(tt.wrong)))
-		require.ErrorContains(t, err, tt.says)
+		require.ErrorContains(t, err, tt.wantErr)
 		_, err = dev.ReadAlloc(write(t, "alloc.json", []byte(tt.right)))
 		require.NoError(t, err)
 	}
@@ -223,8 +223,8 @@ func TestANoteThatStartsWithADashIsTypedAsItIsShown(t *testing.T) {
 func TestAConfigurationIsMendedKeyByKey(t *testing.T) {
 	h := newHome(t, p2p.RoleAggregator)
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("[node]\nrole = 'aggregator'\n[chain]\nrpc = 'node'\n[log]\nlevel = 'loud'\n"), 0o600))
-	told := done(t, "config", "set", "chain.rpc", "http://127.0.0.1:8545", "--home", h.Dir())
-	require.Contains(t, told, `note: the peer cannot run with this configuration yet: `+h.ConfigPath()+`: log.level is "loud"`)
+	output := done(t, "config", "set", "chain.rpc", "http://127.0.0.1:8545", "--home", h.Dir())
+	require.Contains(t, output, `note: the peer cannot run with this configuration yet: `+h.ConfigPath()+`: log.level is "loud"`)
 	require.NotContains(t, done(t, "config", "set", "log.level", "info", "--home", h.Dir()), "note")
 }
 

@@ -22,7 +22,7 @@ func TestAQRCodeFitsItsTerminal(t *testing.T) {
 		columns int
 		args    []string
 		drawn   bool
-		said    string
+		note    string
 	}{
 		{"wide enough", len(code), nil, true, ""},
 		{"of unknown width", 0, nil, true, ""},
@@ -38,19 +38,19 @@ func TestAQRCodeFitsItsTerminal(t *testing.T) {
 				data, _ := io.ReadAll(screen) // fails when the terminal is closed
 				shown <- data
 			}()
-			var said bytes.Buffer
+			var stderr bytes.Buffer
 			cmd := &cli.Command{
-				Writer: tty, ErrWriter: &said, Flags: []cli.Flag{wallet.QRFlag()},
+				Writer: tty, ErrWriter: &stderr, Flags: []cli.Flag{wallet.QRFlag()},
 				Action: func(_ context.Context, cmd *cli.Command) error { return wallet.PrintQR(cmd, code) },
 			}
 			require.NoError(t, cmd.Run(t.Context(), append([]string{"show"}, c.args...)))
 			require.NoError(t, tty.Close())
 			data := <-shown
 			require.Equal(t, c.drawn, bytes.Contains(data, []byte("\x1b[30;107m")), "%q", data)
-			if c.said == "" {
-				require.Empty(t, said.String())
+			if c.note == "" {
+				require.Empty(t, stderr.String())
 			}
-			require.Contains(t, said.String(), c.said)
+			require.Contains(t, stderr.String(), c.note)
 		})
 	}
 }

@@ -158,9 +158,9 @@ func commandFault(words string) string {
 // Suggested commands get --home, because they would otherwise act on the default home.
 func TestProposedCommandsNameTheHome(t *testing.T) {
 	for text, want := range map[string]string{
-		"create one with allegro key new --kind p2p, then":             "create one with allegro key new --home h --kind p2p, then",
+		"create one with allegro key new --kind p2p, then":           "create one with allegro key new --home h --kind p2p, then",
 		"allegro request list shows them, allegro request show NOTE": "allegro request list --home h shows them, allegro request show --home h NOTE",
-		"create one with allegro init, or name one with --home":        "create one with allegro init, or name one with --home",
+		"create one with allegro init, or name one with --home":      "create one with allegro init, or name one with --home",
 		"pid 7 (allegro client run, since noon) runs":                "pid 7 (allegro client run, since noon) runs",
 		"allegro doctor": "allegro doctor --home h",
 		"see allegro committee new, allegro testnet exec NAME":       "see allegro committee new, allegro testnet exec NAME",
@@ -184,11 +184,11 @@ func TestProposedCommandsHelp(t *testing.T) {
 		words, _, _ = strings.Cut(words, "\n")
 		return strings.Fields(strings.Replace(words, "ROLE", "validator", 1))
 	}
-	follow := func(says string, args ...string) {
+	follow := func(marker string, args ...string) {
 		t.Helper()
 		r := command(t, nil, args...)
 		require.NotEqual(t, cli.ExitOK, r.exit)
-		_, advice, found := strings.Cut(r.errors, says)
+		_, advice, found := strings.Cut(r.errors, marker)
 		require.True(t, found, r.errors)
 		command(t, nil, proposed(advice)...).expect(t, cli.ExitOK)
 		command(t, nil, args...).expect(t, cli.ExitOK)

@@ -27,7 +27,7 @@ func PayCommand() *cli.Command {
 			"peer is running, the command starts a temporary one.\n\n" +
 			"URI is a payment request, allegro:0x…, as printed by allegro request; put it in quotes. It specifies the payee and\n" +
 			"the amount. The command refuses a request that has expired or is for another network, and an --amount that differs.\n" +
-			"A request is never paid twice: the command reports the first payment and exits according to its stage. With --to,\n" +
+			"If a request was already paid, the command reports that payment and exits according to its stage. With --to,\n" +
 			"every command pays, unless an identical payment is still waiting for a quorum, which suggests an accidental repeat.\n\n" +
 			"Exit codes: 0 the stage was reached; 4 timeout, or the payment expired; 5 refused or failed; 7 a conflicting\n" +
 			"transaction replaced it; 8 it is signed or may be, so check before you pay again.",
