@@ -120,7 +120,7 @@ func TestOneHashForBothFormsOfV(t *testing.T) {
 		require.NotEqual(t, tx.Hash(), short.Hash())
 		_, err := c.node.Send(t.Context(), short.Encode())
 		require.ErrorIs(t, err, tempo.ErrBadAnswer, "the hash is not that of these bytes")
-		require.ErrorIs(t, c.offer(tx), tempo.ErrCheckNonce, "it is there")
+		require.ErrorIs(t, c.offer(tx), tempo.ErrCheckNonce, "it is already pending")
 		c.mine()
 		c.absent(short.Hash())
 		c.requireStatus(tx.Hash(), types.ReceiptStatusSuccessful)

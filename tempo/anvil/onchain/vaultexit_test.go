@@ -39,10 +39,10 @@ func vaultExitBeforeAPayment(t *testing.T, s *vaultNetwork) {
 	s.advanceClock(maxLife / 2)
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
 	require.ErrorIs(t, err, fastpay.InsufficientFunds)
-	require.ErrorContains(t, err, "leaves the vault")
+	require.ErrorContains(t, err, "has a pending exit")
 	late := s.envelope("carol", "bob", 5)
 	for _, text := range s.requireRefused(fastpay.InsufficientFunds, s.sign("carol", late)) {
-		require.Contains(t, text, "leaves the vault")
+		require.Contains(t, text, "has a pending exit")
 	}
 
 	require.False(t, s.succeeded(s.completeExit("alice")), "the delay is not over")
@@ -118,7 +118,7 @@ func TestVaultPaysAgainAfterAnExit(t *testing.T) {
 	require.True(t, s.succeeded(s.requestExit("alice")))
 	s.waitFinal()
 	_, err := s.Peer("alice").Client.Pay(s.ctx, s.order("bob", 10))
-	require.ErrorContains(t, err, "leaves the vault") // every wallet and validator that read her account has cached the exit
+	require.ErrorContains(t, err, "has a pending exit") // every wallet and validator that read her account has cached the exit
 	s.advanceClock(maxLife)
 	require.True(t, s.succeeded(s.completeExit("alice")))
 	s.deposit("alice", 15)
