@@ -599,11 +599,12 @@ describe('states of the page', () => {
   test('refusals of validators are shown with their codes', async () => {
     fake.network.demo = true;
     fake.answers.set('GET /demo/accounts', { body: { accounts: [{ name: 'alice', address: '0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf', private_key: `0x${'1'.padStart(64, '0')}` }] } });
-    fake.answers.set('POST /payments/prepare', { status: 422, body: { error: 'alice may spend 5.00 and not 10.00', code: 'INSUFFICIENT_FUNDS', hint: 'wait for what is coming in' } });
+    const fields = { template: 'alice may spend {spendable} and not {needed}', amounts: { spendable: '5000000', needed: '10000000' } };
+    fake.answers.set('POST /payments/prepare', { status: 422, body: { error: 'alice may spend 5.00 and not 10.00', code: 'INSUFFICIENT_FUNDS', fields, hint: 'wait for what is coming in' } });
     await open('#/pay');
     await page.getByLabel('To', { exact: true }).fill(BOB);
     await page.getByRole('button', { name: 'Pay $10.00' }).click();
-    await page.getByText('alice may spend 5.00 and not 10.00').waitFor();
+    await page.getByText('$5.00 can be spent now, and this payment needs $10.00.').waitFor();
     await page.getByText('wait for what is coming in').waitFor();
     await inspect(page, 'state-refused');
   });

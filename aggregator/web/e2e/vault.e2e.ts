@@ -56,7 +56,7 @@ test('Alice tries to take the money back in every scene, and can pay after it', 
   const card = page.getByRole('region', { name: 'Alice tried to take it back' });
   const shown = async (left: string) => {
     await card.getByText(`The ${left} left in the old account is waiting for the exit, and the demo has put the same amount`).waitFor();
-    assert.match(await card.innerText(), /Bob’s, whatever Alice does.*An ordinary transfer\s+It reverted.*An exit\s+It pays out.*last payment without what it relies on\s+The vault skipped it.*A second payment in its place\s+All validators refused it/s);
+    assert.match(await card.innerText(), /Bob’s, whatever Alice does.*An ordinary transfer\s+It reverted.*An exit\s+It pays out.*last payment without its parent\s+The vault skipped it.*A second payment for the same slot\s+All validators refused it/s);
     assert.equal(await card.getByText(/in block \d+, ahead of the payment/).count(), 4);
     assert.doesNotMatch(await page.locator('main').innerText(), /conditional/);
     return card.getByRole('link').first().getAttribute('href');

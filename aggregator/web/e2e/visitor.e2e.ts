@@ -120,7 +120,7 @@ describe('a visitor', () => {
     fake.network.chain.block_time_seconds = 5;
     fake.head(41, Date.now() - 16_000);
     await page.goto(fake.url);
-    const notice = page.getByRole('status').filter({ hasText: 'no block' });
+    const notice = page.getByRole('status').filter({ hasText: 'No new block' });
     const heard = await notice.textContent();
     await page.waitForFunction((old) => document.querySelector('.countdown')?.textContent !== old, await page.locator('.countdown').textContent());
     assert.equal(await notice.textContent(), heard);
