@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package examples_test runs the examples of docs/integrators.md as programs, on a network
+// Package examples_test runs the examples of the manual as programs, on a network
 // with its chain in the test's process.
 package examples_test
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes, tracks and verifies a payment over HTTP: docs/integrators.md explains it.
+# Makes, tracks and verifies a payment over HTTP: docs/tutorial-http.md explains it.
 #
 #   http.sh URL NETWORK.toml KEYFILE PAYER PAYEE UNITS [NAME]
 #

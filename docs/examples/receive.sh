@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Waits over HTTP for a payment, and accepts it once its QC is verified locally: docs/integrators.md
+# Waits over HTTP for a payment, and accepts it once its QC is verified locally: docs/tutorial-http.md
 # explains it.
 #
 #   receive.sh URL NETWORK.toml PAYEE UNITS

@@ -3,7 +3,7 @@
 //
 //	receiver -network network.toml -secret webhook.secret -payee 0x… -orders orders.log -listen 127.0.0.1:8080
 //
-// docs/integrators.md explains it.
+// docs/shop.md explains it.
 package main
 
 import (

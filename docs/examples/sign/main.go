@@ -4,7 +4,7 @@
 //
 //	curl … /api/v1/payments/prepare | sign -network network.toml -key KEYFILE -to PAYEE -amount UNITS [-max-fee UNITS]
 //
-// KEYFILE holds the account's private key as 64 hex digits. docs/integrators.md explains it.
+// KEYFILE holds the account's private key as 64 hex digits. docs/tutorial-http.md explains it.
 package main
 
 import (

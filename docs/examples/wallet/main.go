@@ -4,7 +4,7 @@
 //	wallet HOME pay PAYEE AMOUNT INVOICE
 //	wallet HOME receive AMOUNT INVOICE
 //
-// Create HOME with `allegro init --role client`. docs/integrators.md explains it.
+// Create HOME with `allegro init --role client`. docs/tutorial-go.md explains it.
 package main
 
 import (
