@@ -55,6 +55,10 @@ type Role struct {
 	Describe func(*api.Self) // adds role-specific fields
 	History  History         // source of payment records; defaults to the replica
 
+	// Monitor runs alongside the peer, and stops the server if it fails. Unlike an error from the role's Run, which is
+	// returned only after the node has closed, its error cannot be masked by other tasks that the shutdown cancels.
+	Monitor func(ctx context.Context) error
+
 	Wallet    Wallet    // set for a client
 	Validator Validator // set for a validator
 
@@ -182,6 +186,9 @@ func (s *Server) Run(ctx context.Context) (err error) {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.Peer.Run(ctx, s.role.Role) })
 	g.Go(func() error { return s.serve(ctx) })
+	if s.role.Monitor != nil {
+		g.Go(func() error { return s.role.Monitor(ctx) })
+	}
 	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return err
 	}

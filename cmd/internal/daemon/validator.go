@@ -19,7 +19,6 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
-	"golang.org/x/sync/errgroup"
 )
 
 // ErrNewVoteKey ends [Daemon.Run] when the active committee includes the validator's next vote key and no longer its
@@ -46,20 +45,11 @@ func (d *Daemon) attachValidator() (err error) {
 	if v.Validator, err = validator.New(cfg); err != nil {
 		return err
 	}
-	d.Attach(control.Role{Role: v, Validator: v, Describe: v.describe, Routes: func(m *control.Mux) {
+	d.Attach(control.Role{Role: v, Validator: v, Describe: v.describe, Monitor: v.rotateVoteKey, Routes: func(m *control.Mux) {
 		m.JSON("POST", api.RouteProposals, control.WithBody(v.servePropose))
 		m.JSON("POST", api.RouteApprove, v.serveApprove)
 	}})
 	return nil
-}
-
-// Run runs the validator until ctx ends, it fails, or its vote key is replaced.
-func (v *validatorRole) Run(ctx context.Context) error {
-	ctx, stop := context.WithCancel(ctx)
-	var g errgroup.Group
-	g.Go(func() error { defer stop(); return v.Validator.Run(ctx) })
-	g.Go(func() error { defer stop(); return v.rotateVoteKey(ctx) })
-	return g.Wait()
 }
 
 // rotateVoteKey installs the next vote key as soon as the old one has left the committee.
