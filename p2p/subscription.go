@@ -61,7 +61,7 @@ func (n *Node) Follow(accounts ...common.Address) {
 	many := len(f.list)
 	f.mu.Unlock()
 	if many > maxAccounts {
-		n.log.Errorw("too many subscribed accounts: peers send updates only for the first ones", "accounts", many, "most", maxAccounts)
+		n.log.Errorw("this node follows too many accounts: peers tell it of the first ones", "accounts", many, "most", maxAccounts)
 	}
 	f.changed.Notify()
 	n.changes.Notify() // the first accounts cause the streams to be opened
@@ -147,7 +147,7 @@ func (n *Node) keepSubscribed(ctx context.Context, id PeerID, s *source) {
 			continue
 		case errors.Is(err, wire.ErrMalformed):
 			n.metrics.newsDropped.Inc()
-			n.log.Warnw("peer sent an invalid account update", "peer", id, "err", err)
+			n.log.Warnw("a peer tells of accounts what no honest peer does", "peer", id, "err", err)
 			delay = resubscribeMax
 		case time.Since(began) > resubscribeMax:
 			delay = 0

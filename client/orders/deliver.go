@@ -304,7 +304,7 @@ func (b *Book) stopDelivery(reason error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.stopped == nil {
-		logger.Errorw("order delivery stopped at the receiver's request", "error", reason)
+		logger.Errorw("no message of an order is told any more: the receiver wants none", "error", reason)
 	}
 	b.stopped = reason
 }

@@ -155,9 +155,9 @@ func (r *Registry) log() {
 		}
 		fields := []any{"condition", w.Name, "severity", w.Severity, "since", w.Since, "text", w.Text}
 		if w.logged = w.Severity; w.Severity == OK {
-			logger.Infow("health check recovered", fields...)
+			logger.Infow("a condition has ended", fields...)
 		} else {
-			logger.Warnw("health check failing", append(fields, "remedy", w.Remedy)...)
+			logger.Warnw("a condition stands", append(fields, "remedy", w.Remedy)...)
 		}
 	}
 }

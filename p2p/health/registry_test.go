@@ -72,5 +72,5 @@ func TestConditionsAreLogged(t *testing.T) {
 	for _, line := range lines.All() {
 		logged = append(logged, line.Message+" "+line.ContextMap()["condition"].(string))
 	}
-	require.Equal(t, []string{"health check failing gossip", "health check recovered gossip"}, logged)
+	require.Equal(t, []string{"a condition stands gossip", "a condition has ended gossip"}, logged)
 }

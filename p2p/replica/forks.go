@@ -113,7 +113,7 @@ func (r *Replica) compareHeads(b fastpay.Block) {
 func (r *Replica) compareHead(h *fastpay.Head) {
 	if own, ok := r.forks.conflict(h); ok {
 		r.metrics.conflicts.Inc()
-		logger.Errorw("a validator reports a different finalized block: one of the two chain nodes follows a fork, or the validator is lying",
+		logger.Errorw("a member's node has another final block than this peer's: one of them follows a fork, or the member lies",
 			"committee", h.CommitteeID(), "signer", h.Signer(), "height", own.number, "own", own.hash, "theirs", h.View().FinalizedHash)
 	}
 }

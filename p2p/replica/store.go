@@ -310,7 +310,7 @@ func (s *Store) onBackgroundError(err error) {
 	}
 	switch faults := s.faults.Add(1); {
 	case faults == 1:
-		logger.Warnw("store write failed, retrying", "error", err)
+		logger.Warnw("the disk refuses what the store writes, it is tried again", "error", err)
 	case faults >= maxFaults:
 		s.fail(err)
 	}
