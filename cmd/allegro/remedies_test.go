@@ -13,8 +13,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli/committee"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/dev"
-	"github.com/allegro-p2p/allegro/cmd/internal/cli/inspect"
+	"github.com/allegro-p2p/allegro/cmd/internal/localchain"
 	"github.com/allegro-p2p/allegro/cmd/internal/vitals"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
@@ -149,13 +148,13 @@ func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 		{`{"` + token + `": {}} {}`, "unexpected data after the balances: remove it", `{"` + token + `": {}}`},
 		{`{"` + token + `": {}, "` + token + `": {}}`, "list its accounts together", `{"` + token + `": {}}`},
 	} {
-		_, err := dev.ReadAlloc(write(t, "alloc.json", []byte(tt.wrong)))
+		_, err := localchain.ReadAlloc(write(t, "alloc.json", []byte(tt.wrong)))
 		require.ErrorContains(t, err, tt.wantErr)
-		_, err = dev.ReadAlloc(write(t, "alloc.json", []byte(tt.right)))
+		_, err = localchain.ReadAlloc(write(t, "alloc.json", []byte(tt.right)))
 		require.NoError(t, err)
 	}
-	require.ErrorContains(t, dev.Fund(make(dev.Allocation), aliceText), "expected ACCOUNT=TOKENS")
-	require.NoError(t, dev.Fund(make(dev.Allocation), aliceText+"=15"))
+	require.ErrorContains(t, localchain.Fund(make(localchain.Allocation), aliceText), "expected ACCOUNT=TOKENS")
+	require.NoError(t, localchain.Fund(make(localchain.Allocation), aliceText+"=15"))
 }
 
 // The guess for a mistyped command or flag, and the suggested help page, both exist.
@@ -175,19 +174,19 @@ func TestWhoMistypesACommandFindsIt(t *testing.T) {
 // The example addresses and filters in the errors of metrics are valid.
 func TestAMetricsPageIsNamedAsTheErrorsSay(t *testing.T) {
 	for _, wrong := range []string{"nowhere", "ftp://127.0.0.1:9460"} {
-		_, err := inspect.MetricsURL(wrong)
+		_, err := vitals.ParseURL(wrong)
 		require.ErrorContains(t, err, " like ")
 		_, example, _ := strings.Cut(err.Error(), " like ")
-		_, err = inspect.MetricsURL(example)
+		_, err = vitals.ParseURL(example)
 		require.NoError(t, err)
 	}
-	_, err := inspect.SeriesFilter(true, "x")
-	require.ErrorContains(t, err, "--filter "+inspect.MetricsPrefix+" lists all")
-	all, err := inspect.SeriesFilter(true, "")
+	_, err := vitals.Filter(true, "x")
+	require.ErrorContains(t, err, "--filter "+vitals.Prefix+" lists all")
+	all, err := vitals.Filter(true, "")
 	require.NoError(t, err)
-	same, err := inspect.SeriesFilter(false, inspect.MetricsPrefix)
+	same, err := vitals.Filter(false, vitals.Prefix)
 	require.NoError(t, err)
-	for _, name := range []string{inspect.MetricsPrefix + "height", "go_goroutines"} {
+	for _, name := range []string{vitals.Prefix + "height", "go_goroutines"} {
 		require.Equal(t, all(vitals.Series{Name: name}), same(vitals.Series{Name: name}))
 	}
 }
