@@ -47,7 +47,7 @@ func Create(ctx context.Context, dir, networkFile, nodeURL string, edit ...func(
 	if err != nil {
 		return nil, err
 	}
-	if err := h.Furnish(network, "", home.RandomKDF); err != nil {
+	if err := h.Provision(network, "", home.RandomKDF); err != nil {
 		return nil, errors.Join(err, h.Discard())
 	}
 	return open(ctx, h, edit)

@@ -25,7 +25,7 @@ func newHome(t *testing.T, role p2p.Role) *home.Home {
 	t.Helper()
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(role))
 	require.NoError(t, err)
-	require.NoError(t, h.Furnish(nil, "secret", home.RandomKDF))
+	require.NoError(t, h.Provision(nil, "secret", home.RandomKDF))
 	require.NoError(t, home.WriteNew(h.PasswordPath(), []byte("secret\n")))
 	return h
 }
@@ -164,7 +164,7 @@ func TestKeysOfARunningPeer(t *testing.T) {
 // remains a configuration error.
 func TestHomeOfARunningPeer(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
-	lock, err := h.LockToStay(t.Context(), "allegro client run", nil)
+	lock, err := h.LockForPeer(t.Context(), "allegro client run", nil)
 	require.NoError(t, err)
 	command(t, nil, "client", "run", "--home", h.Dir()).expect(t, cli.ExitInUse, "is in use by pid", "(allegro client run, since")
 	command(t, nil, "client", "run", "--home", h.Dir(), "-o", "json").expect(t, cli.ExitInUse, `"code": "in_use"`)
@@ -178,7 +178,7 @@ func TestInitLeavesNoHalfHome(t *testing.T) {
 	require.NoError(t, err)
 	// The keystore cannot be written.
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "keystore")))
-	if err := h.Furnish(nil, "", home.RandomKDF); err == nil {
+	if err := h.Provision(nil, "", home.RandomKDF); err == nil {
 		t.Error("an account without a keystore")
 	}
 	require.NoError(t, h.Discard())

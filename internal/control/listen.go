@@ -92,7 +92,7 @@ func (s *Server) announce(ctx context.Context) error {
 	}
 	close(s.serving)
 	<-ctx.Done()
-	return errors.Join(ctx.Err(), s.Home.ForgetRunning())
+	return errors.Join(ctx.Err(), s.Home.RemoveRunning())
 }
 
 func (s *Server) serveMetrics(ctx context.Context, listener net.Listener) error {

@@ -156,7 +156,7 @@ func (s *Server) lockHome(ctx context.Context) (*home.Lock, error) {
 	if s.Options.Momentary {
 		return s.Home.Lock(s.Options.Command)
 	}
-	return s.Home.LockToStay(ctx, s.Options.Command, func(holder home.Holder) {
+	return s.Home.LockForPeer(ctx, s.Options.Command, func(holder home.Holder) {
 		logger.Warnw("waiting for a command to release the home directory", "holder", holder.String())
 	})
 }
@@ -201,7 +201,7 @@ func (s *Server) Serving() <-chan struct{} { return s.serving }
 // Drain stops accepting commands, ends all streams, and waits until the commands in progress are answered or ctx ends.
 // A temporary peer needs this because other commands may be using it when its own command finishes.
 func (s *Server) Drain(ctx context.Context) error {
-	if err := s.Home.ForgetRunning(); err != nil {
+	if err := s.Home.RemoveRunning(); err != nil {
 		return err
 	}
 	s.endStreams()

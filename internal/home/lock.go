@@ -19,9 +19,9 @@ import (
 // ErrInUse means that another process has locked the home or its vote key.
 var ErrInUse = errors.New("is in use")
 
-// ErrOneVoter means that another process has locked the vote key. Do not wait for that process and then continue: it
+// ErrVoteKeyInUse means that another process has locked the vote key. Do not wait for that process and then continue: it
 // may be voting from another home, so this home's database would lack its votes.
-var ErrOneVoter = errors.New("only one process may vote with a key: give this validator its own key")
+var ErrVoteKeyInUse = errors.New("only one process may vote with a key: give this validator its own key")
 
 // Holder describes the process that holds a lock.
 type Holder struct {
@@ -60,10 +60,10 @@ func (h *Home) Lock(command string) (*Lock, error) {
 	return l, err
 }
 
-// LockToStay locks the home for a long-running peer. It waits for short-lived commands until ctx ends, calls onWait
+// LockForPeer locks the home for a long-running peer. It waits for short-lived commands until ctx ends, calls onWait
 // once for each, and afterwards reloads the config, which they may have edited. Commands detect the waiting peer with
-// [Home.Wanted]. If another long-running peer holds the lock, the error is the same as from [Home.Lock].
-func (h *Home) LockToStay(ctx context.Context, command string, onWait func(Holder)) (_ *Lock, err error) {
+// [Home.HasWaiter]. If another long-running peer holds the lock, the error is the same as from [Home.Lock].
+func (h *Home) LockForPeer(ctx context.Context, command string, onWait func(Holder)) (_ *Lock, err error) {
 	var last *Holder
 	var next *Lock
 	defer func() {
@@ -158,7 +158,7 @@ func voteLocks() (string, error) {
 
 // LockVoteKey locks a vote key, so that no other process of this user can vote with it from a copy of the home. Two
 // signers with one key can equivocate, and the evidence costs the validator its seat. If the key is already locked, the
-// error wraps [ErrInUse] and [ErrOneVoter] and names the holder.
+// error wraps [ErrInUse] and [ErrVoteKeyInUse] and names the holder.
 func (h *Home) LockVoteKey(public []byte, command string) (*Lock, error) {
 	dir, err := voteLocks()
 	if err != nil {
@@ -171,7 +171,7 @@ func (h *Home) LockVoteKey(public []byte, command string) (*Lock, error) {
 		if holder.Home != "" {
 			where = " in home " + holder.Home
 		}
-		return nil, fmt.Errorf("vote key 0x%x… %w by %s%s: %w", public[:4], ErrInUse, holder, where, ErrOneVoter)
+		return nil, fmt.Errorf("vote key 0x%x… %w by %s%s: %w", public[:4], ErrInUse, holder, where, ErrVoteKeyInUse)
 	}
 	return l, err
 }
@@ -231,8 +231,8 @@ func (h *Home) Holder() (Holder, bool, error) {
 	return readHolder(h.lockPath()), true, nil
 }
 
-// Wanted reports whether a peer is waiting for the lock in [Home.LockToStay].
-func (h *Home) Wanted() (bool, error) { return Held(filepath.Join(h.dir, runName, nextName)) }
+// HasWaiter reports whether a peer is waiting for the lock in [Home.LockForPeer].
+func (h *Home) HasWaiter() (bool, error) { return Held(filepath.Join(h.dir, runName, nextName)) }
 
 // Held reports whether a process has locked the file at path.
 func Held(path string) (bool, error) {

@@ -19,12 +19,12 @@ func TestPeerWaitsForACommand(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, h.Override("log.format", "json", "--log-format"))
 	waited := 0
-	peer, err := h.LockToStay(t.Context(), "allegro client run", func(holder Holder) {
+	peer, err := h.LockForPeer(t.Context(), "allegro client run", func(holder Holder) {
 		waited++
 		if holder.PID != os.Getpid() || holder.Command != "allegro pay" {
 			t.Errorf("waits for %s", holder)
 		}
-		if wanted, err := h.Wanted(); !wanted || err != nil {
+		if wanted, err := h.HasWaiter(); !wanted || err != nil {
 			t.Errorf("the command does not see that a peer waits: %v", err)
 		}
 		for key, text := range map[string]string{"log.level": "debug", "log.format": "text"} {
@@ -42,11 +42,11 @@ func TestPeerWaitsForACommand(t *testing.T) {
 	if got := h.Config().Log; got != (Log{"debug", LogJSON, ""}) {
 		t.Errorf("the edit or the flag was not applied: %+v", got)
 	}
-	if wanted, err := h.Wanted(); wanted || err != nil {
+	if wanted, err := h.HasWaiter(); wanted || err != nil {
 		t.Errorf("a peer still waits: %v", err)
 	}
 	nobody := func(holder Holder) { t.Errorf("waits for %s", holder) }
-	_, err = h.LockToStay(t.Context(), "allegro client run", nobody)
+	_, err = h.LockForPeer(t.Context(), "allegro client run", nobody)
 	wantError(t, err, ErrInUse, "is in use by pid", "(allegro client run, since")
 	_, err = h.Lock("allegro pay")
 	wantError(t, err, ErrInUse, "(allegro client run, since")
@@ -57,7 +57,7 @@ func TestPeerWaitsForACommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
-	_, err = h.LockToStay(ctx, "allegro client run", func(Holder) { stop() })
+	_, err = h.LockForPeer(ctx, "allegro client run", func(Holder) { stop() })
 	wantError(t, err, context.Canceled)
 	if err := command.Free(); err != nil {
 		t.Error(err)

@@ -86,7 +86,7 @@ func TestLockOfAnotherProcess(t *testing.T) {
 	}
 	// The same vote key from a copy of the home.
 	_, err = copied.LockVoteKey(testVoteKey, "allegro validator run")
-	wantError(t, err, ErrOneVoter)
+	wantError(t, err, ErrVoteKeyInUse)
 	wantError(t, err, ErrInUse, "vote key 0xdeadbeef… is in use by pid "+strconv.Itoa(pid), "in home "+h.Dir(), "only one process may vote with a key")
 	other, err := copied.LockVoteKey([]byte{1, 2, 3, 4}, "allegro validator run")
 	if err != nil {

@@ -118,22 +118,22 @@ func TestSetKeepsOwnerAndModeBehindALink(t *testing.T) {
 	}
 }
 
-// Stranger names the owner of an inaccessible home.
+// ForeignOwner names the owner of an inaccessible home.
 func TestStranger(t *testing.T) {
 	dir := t.TempDir()
 	denied := func(path string) error {
 		return fmt.Errorf("config: %w", &fs.PathError{Op: "open", Path: path, Err: syscall.EACCES})
 	}
-	if path, owner := Stranger(denied(dir)); path != "" || owner != "" {
+	if path, owner := ForeignOwner(denied(dir)); path != "" || owner != "" {
 		t.Errorf("this user's %s is reported as belonging to %s", path, owner)
 	}
 	chownAll(t, dir)
 	for _, path := range []string{dir, filepath.Join(dir, "client", configName)} {
-		if got, owner := Stranger(denied(path)); got != dir || owner == "" || owner == "root" {
+		if got, owner := ForeignOwner(denied(path)); got != dir || owner == "" || owner == "root" {
 			t.Errorf("%s: %s belongs to %s", path, got, owner)
 		}
 	}
-	if path, _ := Stranger(&fs.PathError{Op: "open", Path: dir, Err: syscall.EIO}); path != "" {
+	if path, _ := ForeignOwner(&fs.PathError{Op: "open", Path: dir, Err: syscall.EIO}); path != "" {
 		t.Errorf("an I/O error was blamed on the owner of %s", path)
 	}
 }

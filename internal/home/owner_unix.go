@@ -57,9 +57,9 @@ func Owner(info fs.FileInfo) string {
 	return "user " + id
 }
 
-// Stranger explains a permission error: it returns the inaccessible path and the other user who owns it. For any other
+// ForeignOwner explains a permission error: it returns the inaccessible path and the other user who owns it. For any other
 // error it returns empty strings.
-func Stranger(err error) (path, owner string) {
+func ForeignOwner(err error) (path, owner string) {
 	denied := new(fs.PathError)
 	if !errors.Is(err, fs.ErrPermission) || !errors.As(err, &denied) {
 		return "", ""

@@ -10,5 +10,5 @@ func chownLike(_, _ string) error { return nil }
 // Owner is empty on Windows.
 func Owner(fs.FileInfo) string { return "" }
 
-// Stranger returns empty strings on Windows, where the owner of an inaccessible directory cannot be read.
-func Stranger(error) (path, owner string) { return "", "" }
+// ForeignOwner returns empty strings on Windows, where the owner of an inaccessible directory cannot be read.
+func ForeignOwner(error) (path, owner string) { return "", "" }

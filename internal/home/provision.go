@@ -9,9 +9,9 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-// Furnish completes a new home: it saves the network file, if not nil, and creates an account if the role needs one. If
+// Provision completes a new home: it saves the network file, if not nil, and creates an account if the role needs one. If
 // password is empty, it generates one and stores it in the home.
-func (h *Home) Furnish(network *netfile.File, password string, cost KDF) error {
+func (h *Home) Provision(network *netfile.File, password string, cost KDF) error {
 	if network != nil {
 		if err := h.SaveNetwork(network); err != nil {
 			return err

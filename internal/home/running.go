@@ -56,8 +56,8 @@ func (h *Home) Running() (Running, error) {
 	return r, nil
 }
 
-// ForgetRunning removes run/api.json.
-func (h *Home) ForgetRunning() error {
+// RemoveRunning removes run/api.json.
+func (h *Home) RemoveRunning() error {
 	err := retryWhileBusy(func() error { return os.Remove(filepath.Join(h.dir, runName, runningName)) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing %s: %w", runningName, err)

@@ -31,7 +31,7 @@ func TestRunning(t *testing.T) {
 		t.Errorf("mode is %04o", got)
 	}
 	for range 2 { // the second call finds no file
-		if err := h.ForgetRunning(); err != nil {
+		if err := h.RemoveRunning(); err != nil {
 			t.Error(err)
 		}
 	}

@@ -93,7 +93,7 @@ func HomeError(err error) error {
 		return WithCode(ExitInternal, err)
 	}
 	hint := ""
-	if path, owner := home.Stranger(err); path != "" {
+	if path, owner := home.ForeignOwner(err); path != "" {
 		hint = fmt.Sprintf("%s belongs to %s: run this as that user, or change its owner", path, owner)
 	}
 	return WithHint(Usage(err), hint)

@@ -156,7 +156,7 @@ func (s *Session) Watch(ctx context.Context, watch func(ctx context.Context) err
 // awaitTakeover returns true once a permanent peer is waiting for the home's lock, or false when ctx ends.
 func awaitTakeover(ctx context.Context, h *home.Home) bool {
 	for {
-		if requested, err := h.Wanted(); requested && err == nil {
+		if requested, err := h.HasWaiter(); requested && err == nil {
 			return true
 		}
 		if wake.Sleep(ctx, pollInterval) != nil {
@@ -174,7 +174,7 @@ func DialRunning(ctx context.Context, h *home.Home) (*api.Client, error) {
 		if err != nil {
 			return nil, WithCode(ExitInternal, err)
 		}
-		requested, err := h.Wanted()
+		requested, err := h.HasWaiter()
 		if err != nil {
 			return nil, WithCode(ExitInternal, err)
 		}

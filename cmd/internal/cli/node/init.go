@@ -69,7 +69,7 @@ func initHome(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return cli.HomeError(err)
 	}
-	if err := h.Furnish(network, password, cli.KDF(cmd)); err != nil {
+	if err := h.Provision(network, password, cli.KDF(cmd)); err != nil {
 		return errors.Join(cli.HomeError(err), h.Discard())
 	}
 	d, err := h.Describe(cli.BuildVersion())

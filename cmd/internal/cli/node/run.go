@@ -130,7 +130,7 @@ func runRole(ctx context.Context, cmd *cli.Command, h *home.Home, role p2p.Role,
 // runOnce runs the home's peer until ctx ends or the peer stops.
 func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 	d, err := cli.NewDaemon(ctx, cmd, h, false)
-	if errors.Is(err, home.ErrInUse) && !errors.Is(err, home.ErrOneVoter) {
+	if errors.Is(err, home.ErrInUse) && !errors.Is(err, home.ErrVoteKeyInUse) {
 		return cli.WithCode(cli.ExitInUse, err)
 	}
 	if err != nil {
