@@ -1,9 +1,9 @@
-// The test of the module as a whole: which package may import which. The folders
-// and their reasons are in docs/development.md.
+// These tests check which packages may import which. docs/development.md explains the layers.
 package allegro_test
 
 import (
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -12,11 +12,10 @@ import (
 
 const module = "github.com/allegro-p2p/allegro"
 
-// list is what go list says of the module's packages, which takes a second.
+// list caches the output of go list, which takes a second.
 var list = sync.OnceValues(exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...").Output)
 
-// imports returns what the shipped code of each package of the module imports,
-// by the package's path below the module.
+// imports returns the non-test imports of each package, keyed by its path within the module.
 func imports(t *testing.T) map[string][]string {
 	t.Helper()
 	out, err := list()
@@ -39,7 +38,7 @@ func imports(t *testing.T) map[string][]string {
 // below reports whether a package is in a folder.
 func below(pkg, folder string) bool { return pkg == folder || strings.HasPrefix(pkg, folder+"/") }
 
-// Whoever imports one of these outside its folders breaks a boundary.
+// Each of these libraries may be imported only from its folders.
 func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 	owners := []struct {
 		library string
@@ -66,8 +65,7 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 	}
 }
 
-// Data flows one way: from p2p and tempo to the roles, which do not know each
-// other, and from there to what composes them.
+// Imports point one way: the roles use p2p and tempo and not each other, and testnet and cmd compose the roles.
 func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 	leaves := []string{"internal/storekey", "internal/wake"} // import nothing of the module
 	mayImport := map[string][]string{
@@ -76,7 +74,7 @@ func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 		"fastpay/vaultlist": {"fastpay", "tempo/vault"},
 		"tempo":             {"tempo"},
 		"p2p":               {"p2p", "fastpay", "tempo/tx76", "internal/private"},
-		"p2p/peer":          {"p2p", "fastpay", "tempo"}, // what every role is made of
+		"p2p/peer":          {"p2p", "fastpay", "tempo"}, // shared by all roles
 		"validator":         {"validator", "fastpay", "p2p", "tempo"},
 		"client":            {"client", "internal", "fastpay", "p2p", "tempo"},
 		"aggregator":        {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
@@ -85,7 +83,7 @@ func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 		"internal/wake":     {},
 		"testnet":           {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
 		"cmd":               {""},
-		"docs":              {"docs", "client", "fastpay", "p2p", "tempo"}, // examples: what integrators import
+		"docs":              {"docs", "client", "fastpay", "p2p", "tempo"}, // the examples use only public packages
 	}
 	for pkg, imported := range imports(t) {
 		folder := ""
@@ -110,12 +108,38 @@ func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
 	}
 }
 
-// Who verifies what a payee's peer tells, or reads a payment request, links neither the network stack nor a
-// database.
+// The roles import the packages that serve a peer, so those must not import a role.
+func TestServicesImportNoRole(t *testing.T) {
+	all := imports(t)
+	for _, pkg := range []string{"internal/control", "internal/walletapi", "internal/why"} {
+		for _, role := range []string{"aggregator", "client", "validator"} {
+			if slices.Contains(all[pkg], module+"/"+role) {
+				t.Errorf("%s imports %s", pkg, role)
+			}
+		}
+	}
+}
+
+// A package with many files has more than one job. fastpay stays whole, because its verified types rely on private
+// fields, and so does the chain client.
+func TestPackagesAreSmall(t *testing.T) {
+	for pkg := range imports(t) {
+		files, err := filepath.Glob(pkg + "/*.go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") })
+		if len(files) > 40 && pkg != "fastpay" && pkg != "tempo" {
+			t.Errorf("%s has %d source files: split it by job", pkg, len(files))
+		}
+	}
+}
+
+// Programs that verify webhooks or parse payment requests link neither the network stack nor a database.
 func TestVerifyingNeedsNoNetwork(t *testing.T) {
 	all := imports(t)
 	for _, pkg := range []string{"client/webhook", "client/request"} {
-		linked := []string{pkg} // what it imports, in any number of steps
+		linked := []string{pkg} // transitive imports
 		for i := 0; i < len(linked); i++ {
 			for _, path := range all[linked[i]] {
 				name, ours := strings.CutPrefix(path, module+"/")
@@ -130,7 +154,7 @@ func TestVerifyingNeedsNoNetwork(t *testing.T) {
 	}
 }
 
-// What the project is built on is really used by what it ships.
+// The shipped code uses the libraries that the project is built on.
 func TestTheNamedLibrariesAreImported(t *testing.T) {
 	for _, library := range []string{
 		"github.com/libp2p/go-libp2p", "github.com/libp2p/go-libp2p-pubsub", "github.com/ethereum/go-ethereum",

@@ -10,24 +10,22 @@ import (
 	"testing"
 )
 
-// noExample lists the packages that have code, can be imported and have no Example, each
-// with its reason.
+// noExample lists the public packages without an Example, and the reason for each.
 var noExample = map[string]string{
 	"docs/examples/peer":                "it is an example",
-	"aggregator/httpapi/httpapitest":    "for tests in virtual time, which an Example cannot have",
-	"p2p/p2ptest":                       "for tests in virtual time, which an Example cannot have",
-	"tempo/anvil/anviltest":             "for tests: its functions take a testing.TB",
-	"testnet/prometheus/prometheustest": "for tests: its functions take a testing.TB",
-	"tempo/anvil":                       "it starts a program that is no part of this module and need not be there",
-	"tempo/devnode":                     "it starts a program that is no part of this module and need not be there",
-	"tempo/devnode/devnodetest":         "for tests: its functions take a testing.TB",
-	"tempo/conformance":                 "it exports nothing: it holds tests",
-	"tempo/anvil/onchain":               "it exports nothing: it holds tests",
-	"testnet/processes":                 "it starts the allegro program, which has to be built first: cmd/allegro testnet is its use",
+	"aggregator/httpapi/httpapitest":    "it requires virtual time, which an Example cannot use",
+	"p2p/p2ptest":                       "it requires virtual time, which an Example cannot use",
+	"tempo/anvil/anviltest":             "its functions take a testing.TB",
+	"testnet/prometheus/prometheustest": "its functions take a testing.TB",
+	"tempo/anvil":                       "it starts an external program that may not be installed",
+	"tempo/devnode":                     "it starts an external program that may not be installed",
+	"tempo/devnode/devnodetest":         "its functions take a testing.TB",
+	"tempo/conformance":                 "it contains only tests",
+	"tempo/anvil/onchain":               "it contains only tests",
+	"testnet/processes":                 "it requires a built allegro program; allegro testnet shows its use",
 }
 
-// Whoever reads the documentation of a package finds code there that runs, and whose
-// output is true.
+// Every public package has a runnable example.
 func TestEveryPublicPackageHasAnExample(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", `{{if .GoFiles}}{{.Name}} {{.ImportPath}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}{{end}}`, "./...").Output()
 	if err != nil {
@@ -60,8 +58,7 @@ func TestEveryPublicPackageHasAnExample(t *testing.T) {
 	}
 }
 
-// hasRunnableExample reports whether one of the test files of a folder has an Example that
-// go test runs: one without an output is only compiled.
+// hasRunnableExample reports whether one of the files has an Example with an output comment. Others are only compiled.
 func hasRunnableExample(t *testing.T, dir string, files []string) bool {
 	t.Helper()
 	for _, name := range files {
