@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// sources is the text of all files of the module that say how things are called.
+// sources returns the concatenated Go, TOML and YAML files of the module.
 func sources(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
@@ -33,20 +33,35 @@ func sources(t *testing.T) string {
 	return all.String()
 }
 
-// README.md is short enough to be read: what is longer has a page in docs/.
-func TestReadmeIsShort(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
+// manual returns the concatenated pages of docs/.
+func manual(t *testing.T) string {
+	t.Helper()
+	pages, err := filepath.Glob("docs/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	const most = 1000
-	if words := len(strings.Fields(string(readme))); words > most {
-		t.Errorf("README.md has %d words, as wc -w counts them: %d are the most. Move some to a page in docs/", words, most)
+	var all strings.Builder
+	for _, page := range pages {
+		data, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all.Write(data)
+	}
+	return all.String()
+}
+
+// Every source file that the manual cites by its path exists.
+func TestManualCitesFilesThatExist(t *testing.T) {
+	cited := regexp.MustCompile("`((?:aggregator|client|cmd|fastpay|internal|p2p|tempo|testnet|validator)/[\\w./-]*)`")
+	for _, m := range cited.FindAllStringSubmatch(manual(t), -1) {
+		if _, err := os.Stat(m[1]); err != nil {
+			t.Errorf("the manual cites %s: %v", m[1], err)
+		}
 	}
 }
 
-// Every name that the glossary gives a thing is in use: a command by its words, a flag by its
-// definition, anything else as it stands, a package's name aside.
+// Every name in the glossary's last column exists in the sources.
 func TestGlossaryNamesWhatThereIs(t *testing.T) {
 	glossary, err := os.ReadFile("docs/glossary.md")
 	if err != nil {
@@ -82,27 +97,23 @@ func TestGlossaryNamesWhatThereIs(t *testing.T) {
 			}
 			for _, text := range want {
 				if !strings.Contains(all, text) {
-					t.Errorf("the glossary names %s: nothing is called so: no %s", m[1], text)
+					t.Errorf("the glossary lists %s, but the sources do not contain %s", m[1], text)
 				}
 			}
 		}
 	}
 }
 
-// Every test that docs/spec.md names as the proof of a rule exists.
+// Every test that the manual cites exists.
 func TestSpecificationNamesTestsThatExist(t *testing.T) {
-	spec, err := os.ReadFile("docs/spec.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	all := sources(t)
-	names := regexp.MustCompile("`(Test[A-Za-z0-9]+)`").FindAllStringSubmatch(string(spec), -1)
+	names := regexp.MustCompile("`(Test[A-Za-z0-9]+)`").FindAllStringSubmatch(manual(t), -1)
 	if len(names) < 30 {
-		t.Fatalf("docs/spec.md names %d tests", len(names))
+		t.Fatalf("the manual cites only %d tests", len(names))
 	}
 	for _, m := range names {
 		if !strings.Contains(all, "func "+m[1]+"(") {
-			t.Errorf("docs/spec.md names %s, which does not exist", m[1])
+			t.Errorf("the manual cites %s, which does not exist", m[1])
 		}
 	}
 }
@@ -113,8 +124,7 @@ var (
 	codeFence       = regexp.MustCompile("(?ms)^```.*?^```$")
 )
 
-// Every link of a document within the repository leads to a file that is there, and to a
-// heading of it if it names one.
+// Every relative link in a document leads to an existing file and heading.
 func TestLinksLeadSomewhere(t *testing.T) {
 	documents, err := filepath.Glob("docs/*.md")
 	if err != nil {

@@ -12,17 +12,21 @@ import (
 	"testing"
 )
 
-// specification is docs/spec.md with its lines joined.
+// specification returns both pages of the specification with their lines joined.
 func specification(t *testing.T) string {
 	t.Helper()
-	data, err := os.ReadFile("../docs/spec.md")
-	if err != nil {
-		t.Fatal(err)
+	var words []string
+	for _, page := range []string{"../docs/spec.md", "../docs/formats.md"} {
+		data, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		words = append(words, strings.Fields(string(data))...)
 	}
-	return strings.Join(strings.Fields(string(data)), " ")
+	return strings.Join(words, " ")
 }
 
-// grouped writes a number as the specification does.
+// grouped formats a number with thousands separators, as the specification does.
 func grouped(n int) string {
 	text := strconv.Itoa(n)
 	for i := len(text) - 3; i > 0; i -= 3 {
@@ -35,21 +39,21 @@ func grouped(n int) string {
 func TestSpecificationHasTheLimits(t *testing.T) {
 	spec := specification(t)
 	for _, want := range []string{
-		fmt.Sprintf("| %d KiB per gossip payload and Evidence |", MaxMessageSize>>10),
-		fmt.Sprintf("| %d KiB per QC |", MaxQCSize>>10),
-		fmt.Sprintf("| %d payments per `tx` message |", MaxPayments),
-		fmt.Sprintf("| %s votes per batch |", grouped(MaxBatch)),
-		fmt.Sprintf("| %d parents per payment, %d QCs per item |", MaxParents, MaxParents),
-		fmt.Sprintf("| depth %d: ", MaxDepth),
-		fmt.Sprintf("| %s members, weight 2^32 |", grouped(MaxMembers)),
-		fmt.Sprintf("| signature of %s bytes |", grouped(maxSignature)),
-		fmt.Sprintf("| gas %s, or what the committee names |", grouped(PaymentGas)),
-		fmt.Sprintf("has 0 and %s, and no other names these. `gas_limit` is at least that and at most %s.", grouped(PaymentGas), grouped(maxGas)),
+		fmt.Sprintf("- %d KiB per gossip payload and Evidence.", MaxMessageSize>>10),
+		fmt.Sprintf("- %d KiB per QC,", MaxQCSize>>10),
+		fmt.Sprintf("- %d payments per `tx` message,", MaxPayments),
+		fmt.Sprintf("- %s votes per batch,", grouped(MaxBatch)),
+		fmt.Sprintf("- %d parents per payment, %d QCs per item,", MaxParents, MaxParents),
+		fmt.Sprintf("and depth %d for", MaxDepth),
+		fmt.Sprintf("- %s members, weight 2^32,", grouped(MaxMembers)),
+		fmt.Sprintf("- A signature of %s bytes.", grouped(maxSignature)),
+		fmt.Sprintf("- %s gas, or the committee's limit.", grouped(PaymentGas)),
+		fmt.Sprintf("means 0 and %[1]s. `gas_limit` is from %[1]s to %[2]s.", grouped(PaymentGas), grouped(maxGas)),
 		fmt.Sprintf("`lane_kind` %d is the payment lane (Tempo T4 and later), %d the sub-block lane", PaymentLane, SubBlockLane),
 		fmt.Sprintf(`{"schema": %q,`, QCFileSchema),
 	} {
 		if !strings.Contains(spec, want) {
-			t.Errorf("docs/spec.md does not say %q", want)
+			t.Errorf("the specification does not contain %q", want)
 		}
 	}
 	if MaxWeight != 1<<32 {
@@ -57,7 +61,7 @@ func TestSpecificationHasTheLimits(t *testing.T) {
 	}
 }
 
-// The specification lists the tags that this package hashes with, and the network's.
+// The specification lists exactly the hash tags of this package and of netfile.
 func TestSpecificationListsTheTags(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "hash.go", nil, 0)
 	if err != nil {
@@ -94,7 +98,7 @@ func TestSpecificationListsTheTags(t *testing.T) {
 	}
 }
 
-// The specification's table of codes is the one of [Classify].
+// The specification's table of codes matches [Classify].
 func TestSpecificationHasTheCodes(t *testing.T) {
 	var have []string
 	row := regexp.MustCompile(`\| ([A-Z_]+) \| [^|]+ \| (yes|no) \| (reject|ignore) \| (\d+) \| (\d) \|`)

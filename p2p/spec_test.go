@@ -17,14 +17,17 @@ import (
 
 // The specification must state this package's protocols, sizes, deadlines, rates and reset codes.
 func TestSpecificationHasTheNumbers(t *testing.T) {
-	data, err := os.ReadFile("../docs/spec.md")
-	require.NoError(t, err)
-	spec := strings.Join(strings.Fields(string(data)), " ")
+	var spec string
+	for _, page := range []string{"../docs/spec.md", "../docs/formats.md"} {
+		data, err := os.ReadFile(page)
+		require.NoError(t, err)
+		spec += strings.Join(strings.Fields(string(data)), " ")
+	}
 	l := DefaultLimits(RoleValidator)
 	says := func(want string) {
 		t.Helper()
 		if !strings.Contains(spec, want) {
-			t.Errorf("docs/spec.md does not say %q", want)
+			t.Errorf("the specification does not contain %q", want)
 		}
 	}
 	seconds := func(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " s" }
@@ -35,7 +38,7 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 	}{
 		{wire.Hello, seconds(l.HelloTimeout), l.HelloRate},
 		{wire.Submit, seconds(l.SubmitTimeout), l.SubmitRate},
-		{wire.Sync, seconds(l.SyncTimeout) + " and the wait asked for", l.SyncRate},
+		{wire.Sync, seconds(l.SyncTimeout) + " plus the requested wait", l.SyncRate},
 		{wire.Notes, seconds(notesTimeout), notesRate},
 	} {
 		p := row.protocol
@@ -47,34 +50,35 @@ func TestSpecificationHasTheNumbers(t *testing.T) {
 		grouped(wire.Follow.Streams), grouped(wire.Follow.PeerStreams), wire.Follow.Memory>>20, wire.Follow.PeerMemory>>20))
 	open := gossip.Params(gossip.LargeCommittee + 1)
 	for _, want := range []string{
-		fmt.Sprintf("%#x no room,", int(network.StreamResourceLimitExceeded)),
-		fmt.Sprintf("%#x one request too many,", int(network.StreamRateLimited)),
-		fmt.Sprintf("%#x the request breaks the protocol;", int(network.StreamProtocolViolation)),
-		fmt.Sprintf("%#x the responder is stopping;", int(network.StreamShutdown)),
+		fmt.Sprintf("%#x: no capacity;", int(network.StreamResourceLimitExceeded)),
+		fmt.Sprintf("%#x: rate limit;", int(network.StreamRateLimited)),
+		fmt.Sprintf("%#x: protocol violation.", int(network.StreamProtocolViolation)),
+		fmt.Sprintf("%#x: the responder is stopping.", int(network.StreamShutdown)),
 		fmt.Sprintf("A stopping node lets open submits finish for %s.", seconds(l.DrainTimeout)),
 		fmt.Sprintf("`version`: 1 to %d bytes", maxVersion),
 		fmt.Sprintf("at most %d binary multiaddrs of at most %d bytes", maxHelloAddrs, maxAddrBytes),
 		fmt.Sprintf("`code` has 1 to %d bytes (4.6), `text` at most %d", maxRejectCode, maxRejectText),
 		fmt.Sprintf("`limit` is 1 to %d where it is used, 1 to %s for names", MaxSyncItems, grouped(MaxSyncNames)),
 		fmt.Sprintf("up to %d accounts, cursor, limit", MaxSyncAccounts),
-		fmt.Sprintf("%#x a kind of request that", int(wire.UnknownKindCode)),
+		fmt.Sprintf("%#x: unknown kind of request.", int(wire.UnknownKindCode)),
 		fmt.Sprintf("others, of 1 to %d bytes", maxRole),
 		fmt.Sprintf("`file` is the whole file. At most %s.", grouped(maxParts)),
-		fmt.Sprintf("| accounts that wallets follow | %s each, %s in all |", grouped(maxAccounts), grouped(maxTotalAccounts)),
-		fmt.Sprintf("| news that wait for a wallet | %s payments, %d MiB |", grouped(maxQueued), maxQueuedBytes>>20),
+		fmt.Sprintf("%s subscribed accounts per wallet and %s in all", grouped(maxAccounts), grouped(maxTotalAccounts)),
+		fmt.Sprintf("%s payments or %d MiB queued for a wallet", grouped(maxQueued), maxQueuedBytes>>20),
 		fmt.Sprintf("since | cursor, limit, wait_seconds <= %d |", MaxSyncWait/time.Second),
 		fmt.Sprintf("A cursor has at most %d bytes", MaxSyncCursor),
 		fmt.Sprintf("and %d refusals; `stage` has at most %d bytes", maxSyncRejects, maxStage),
-		fmt.Sprintf("Equal bytes are dropped as seen for %s.", seconds(gossip.SeenTTL)),
-		fmt.Sprintf("heartbeat %d ms; up to %d members", gossip.Heartbeat/time.Millisecond, gossip.LargeCommittee),
-		fmt.Sprintf("above %d members %d, %d, %d, %d; messages of the last %d heartbeats are offered, of the last %d served",
-			gossip.LargeCommittee, open.D, open.Dlo, open.Dhi, open.Dlazy, gossip.HistoryGossip, gossip.History),
-		fmt.Sprintf("what is above %d costs its square times %d", gossip.BehaviourThreshold, -gossip.BehaviourWeight),
-		fmt.Sprintf("Below %d a peer gets no IHAVE, below %d no own messages, below %d it is not listened to",
+		fmt.Sprintf("Duplicates are dropped for %s.", seconds(gossip.SeenTTL)),
+		fmt.Sprintf("heartbeat is %d ms. Up to %d members", gossip.Heartbeat/time.Millisecond, gossip.LargeCommittee),
+		fmt.Sprintf("above that they are %d, %d, %d, %d. Messages are advertised for %d heartbeats and served for %d.",
+			open.D, open.Dlo, open.Dhi, open.Dlazy, gossip.HistoryGossip, gossip.History),
+		fmt.Sprintf("excess over %d costs its square times %d", gossip.BehaviourThreshold, -gossip.BehaviourWeight),
+		fmt.Sprintf("Below %d a peer gets no IHAVE, below %d no published messages, and below %d it is ignored",
 			gossip.GossipThreshold, gossip.PublishThreshold, gossip.GraylistThreshold),
-		fmt.Sprintf("again after %s, doubling to %s", seconds(l.RedialMin), seconds(l.RedialMax)),
-		fmt.Sprintf("| topics in one subscription message | %d |", gossip.MaxSubscriptions),
-		fmt.Sprintf("one for each %d KiB of an eighth of the memory, at most half of the file descriptors (`p2p.connections`), clients %d; of one address %d, or a %dth of all |", transport.ConnMemory>>10, DefaultLimits(RoleClient).ConnHigh, transport.ConnsPerIP, transport.IPShare),
+		fmt.Sprintf("retries after %s, doubling to %s", seconds(l.RedialMin), seconds(l.RedialMax)),
+		fmt.Sprintf("%d topics per subscription message", gossip.MaxSubscriptions),
+		fmt.Sprintf("for each %d KiB of an eighth of the memory, at most half of the file descriptors, and %d at clients. One address may have %d, or a %dth of all.",
+			transport.ConnMemory>>10, DefaultLimits(RoleClient).ConnHigh, transport.ConnsPerIP, transport.IPShare),
 		fmt.Sprintf("at most %s refusals are remembered", grouped(maxBans)),
 	} {
 		says(want)

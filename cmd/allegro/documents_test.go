@@ -19,23 +19,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every command of the README is run, and so are those of docs/*.md, as a comment before the
-// block says:
+// The README's commands are run. In docs/*.md, a comment before each console block selects its treatment:
 //
-//	<!-- not run: REASON -->            the next block is not run
-//	<!-- not run, PREFIX: REASON -->    it is run, but for commands that begin with PREFIX
-//	<!-- run -->                        the next block of docs/*.md is run
-//	<!-- run in a demo -->              the same, with a demo at $U
+//	<!-- run -->                        run the block
+//	<!-- run in a demo -->              run it with a demo at $U
+//	<!-- not run: REASON -->            skip it
+//	<!-- not run, PREFIX: REASON -->    run it, except for commands that begin with PREFIX
 //	<!-- played by testnet/netns.sh --> TestFourHosts runs it
 //
-// No console block of docs/*.md is without one, and no commands stand in another block.
-// Blocks below one heading are run in their order in one folder, but a demo begins anew, and
-// what they print has the shape that the document shows.
+// Commands may appear only in console blocks. The blocks under one heading run in order in one folder, except that a
+// demo starts afresh. Their output must match the document; see [shapeOf].
 
 // docBlock is a console block of a document.
 type docBlock struct {
-	heading string // above it
-	line    int    // of its first line in the document
+	heading string
+	line    int // number of its first line
 	lines   []string
 	marker  string // text of the comment before it
 }
@@ -45,7 +43,7 @@ var (
 	commentLine = regexp.MustCompile(`^<!-- (.*) -->$`)
 )
 
-// consoleBlocks are the console blocks of a document.
+// consoleBlocks returns the console blocks of a document.
 func consoleBlocks(t *testing.T, path string) (blocks []docBlock) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -83,17 +81,17 @@ func consoleBlocks(t *testing.T, path string) (blocks []docBlock) {
 	return blocks
 }
 
-// shownCommand is one command of a block with what the document shows of its output.
+// shownCommand is a command of a block and its documented output.
 type shownCommand struct {
 	line   int
-	host   string // "" or what stands before the prompt
+	host   string // the letter before the prompt, or ""
 	text   string
 	output []string
 }
 
 var promptLine = regexp.MustCompile(`^([A-Z]?)\$ (.*)$`)
 
-// commands splits a block.
+// commands splits a block into commands.
 func (b *docBlock) commands() (all []shownCommand) {
 	continued := false
 	for i, line := range b.lines {
@@ -113,7 +111,7 @@ func (b *docBlock) commands() (all []shownCommand) {
 	return all
 }
 
-// notRun is what a marker says about a command.
+// notRun reports whether the block's marker excludes a command, and why.
 func (b *docBlock) notRun(c *shownCommand) (reason string, skip bool) {
 	what, reason, found := strings.Cut(b.marker, ": ")
 	if !found {
@@ -126,14 +124,14 @@ func (b *docBlock) notRun(c *shownCommand) (reason string, skip bool) {
 	return reason, of && strings.HasPrefix(c.text, prefix)
 }
 
-// docPart is what is below one heading of a document, or one demo there.
+// docPart is a sequence of blocks that run in one folder.
 type docPart struct {
 	document string
 	blocks   []docBlock
-	prepare  docSetup // nil if nothing has to be
+	prepare  docSetup // may be nil
 }
 
-// docParts are the parts of a document whose blocks are to be run.
+// docParts groups blocks by heading, and starts a new group at each demo.
 func docParts(document string, blocks []docBlock) (parts []docPart) {
 	for _, b := range blocks {
 		demo := strings.Contains(strings.Join(b.lines, "\n"), "allegro demo")
@@ -146,8 +144,7 @@ func docParts(document string, blocks []docBlock) (parts []docPart) {
 	return parts
 }
 
-// TestDocuments runs the README, and the blocks of docs/*.md that say that they can be. What
-// does not depend on each other is run side by side.
+// TestDocuments runs the console blocks of the README and docs/*.md. Independent parts run in parallel.
 func TestDocuments(t *testing.T) {
 	t.Parallel()
 	parts := docParts("README.md", consoleBlocks(t, "../../README.md"))
@@ -186,17 +183,15 @@ func TestDocuments(t *testing.T) {
 	}
 }
 
-// docSetup prepares what the text around a block tells its reader to do, before the block.
+// docSetup performs the steps that the prose describes before a block.
 type docSetup func(s *docReader, block int)
 
-// docSetups are those of the headings that need one.
+// docSetups maps headings to their setups.
 var docSetups = map[string]docSetup{
 	"operators.md, Installation on two machines": twoMachines,
 	"operators.md, An aggregator":                besideTestnet,
-	"integrators.md, Asking for money":           besideTestnet,
 	"chains.md, On anvil":                        onAnvil,
 	"operators.md, Dashboards and alerts":        watched,
-	"operators.md, Getting paid":                 shopHome,
 	"operators.md, History":                      besideTestnet,
 	"operators.md, Backups":                      asServices,
 	"runbook.md, A dead member":                  deadMember,
@@ -234,7 +229,7 @@ func runBlocks(t *testing.T, blocks []docBlock, prepare docSetup) {
 	}
 }
 
-// firstWords is the beginning of a command, for a log.
+// firstWords shortens a command for the log.
 func firstWords(text string) string {
 	if len(text) > 60 {
 		return text[:60] + "…"
@@ -242,26 +237,25 @@ func firstWords(text string) string {
 	return text
 }
 
-// twoMachines plays both machines on this one: they are two folders and two loopback
-// addresses.
+// twoMachines simulates two machines with two folders and two loopback addresses.
 func twoMachines(s *docReader, block int) {
 	third := strconv.Itoa(1 + os.Getpid()%250)
 	switch block {
 	case 0:
 		s.replace("192.0.2.1", "127."+third+".0.1")
 		s.replace("192.0.2.2", "127."+third+".0.2")
-	case 1: // what B prints of its validator and its wallet comes to A
+	case 1: // copy B's validator description and addresses to A
 		s.copyFile("B", "edgar.json", "A", "edgar.json")
 		for host, names := range map[string][]string{"A": {"dave", "alice"}, "B": {"edgar", "bob"}} {
 			for _, name := range names {
 				var id struct {
 					Account string `json:"account"`
 				}
-				require.NoError(s.t, json.Unmarshal([]byte(s.ask(host, "allegro id --home "+name+" -o json")), &id))
+				require.NoError(s.t, json.Unmarshal([]byte(s.must(host, "allegro id --home "+name+" -o json")), &id))
 				s.replace(strings.ToUpper(name), id.Account)
 			}
 		}
-	case 2: // the network file goes everywhere
+	case 2: // distribute the network file
 		for host, names := range map[string][]string{"A": {"dave", "alice"}, "B": {"edgar", "bob"}} {
 			for _, name := range names {
 				s.copyFile("A", "network.toml", host, filepath.Join(name, "network.toml"))
@@ -270,13 +264,13 @@ func twoMachines(s *docReader, block int) {
 	}
 }
 
-// besideTestnet has a testnet up, whose network file and chain node are at hand.
+// besideTestnet starts a testnet and provides its network file and node URL.
 func besideTestnet(s *docReader, block int) {
 	if block != 0 {
 		return
 	}
-	s.ask("", "allegro testnet init --clients alice,bob --aggregators 0")
-	s.ask("", "allegro testnet up")
+	s.must("", "allegro testnet init --clients alice,bob --aggregators 0")
+	s.must("", "allegro testnet up")
 	s.copyFile("", "net/network.toml", "", "network.toml")
 	var state struct {
 		Chain string `json:"chain_address"`
@@ -284,17 +278,16 @@ func besideTestnet(s *docReader, block int) {
 	data, err := os.ReadFile(s.path("", "net/testnet.json"))
 	require.NoError(s.t, err)
 	require.NoError(s.t, json.Unmarshal(data, &state))
-	s.ask("", "export NODE=http://"+state.Chain)
+	s.must("", "export NODE=http://"+state.Chain)
 }
 
-// asServices has a testnet up whose peers edgar and bob stand for the services
-// allegro@validator and allegro@client.
+// asServices starts a testnet whose peers edgar and bob replace the services allegro@validator and allegro@client.
 func asServices(s *docReader, block int) {
 	if block != 0 {
 		return
 	}
-	s.ask("", "allegro testnet init --validators 4 --clients alice,bob --aggregators 0")
-	s.ask("", "allegro testnet up")
+	s.must("", "allegro testnet init --validators 4 --clients alice,bob --aggregators 0")
+	s.must("", "allegro testnet up")
 	s.copyFile("", "net/network.toml", "", "network.toml")
 	for role, name := range map[string]string{"validator": "edgar", "client": "bob"} {
 		s.replace("/var/lib/allegro/"+role, "net/"+name)
@@ -306,34 +299,33 @@ func asServices(s *docReader, block int) {
 	s.replace("chown -R allegro: ", "chown -R $(id -u) ")
 }
 
-// deadMember has a validator down.
+// deadMember stops a validator.
 func deadMember(s *docReader, block int) {
 	asServices(s, block)
-	s.ask("", "allegro testnet stop edgar")
+	s.must("", "allegro testnet stop edgar")
 }
 
-// lostDisk has a validator whose home is gone, and the backup that docs/operators.md makes.
+// lostDisk backs up a validator as docs/operators.md describes, and deletes its home.
 func lostDisk(s *docReader, block int) {
 	if block != 0 {
 		return
 	}
 	asServices(s, block)
 	s.backUp("validator.tar")
-	s.ask("", "allegro testnet stop edgar && rm -r net/edgar")
+	s.must("", "allegro testnet stop edgar && rm -r net/edgar")
 }
 
-// lostWallet has a client whose home is gone, and the backup that docs/operators.md makes of
-// it after it was paid.
+// lostWallet pays a client, backs it up as docs/operators.md describes, and deletes its home.
 func lostWallet(s *docReader, block int) {
 	asServices(s, block)
-	s.ask("", "allegro testnet exec bob -- request --amount 2 --note INV-9 -o json | jq -r .uri >uri")
-	s.ask("", `allegro testnet exec alice -- pay "$(cat uri)" --wait finalized`)
-	s.ask("", "allegro testnet exec bob -- tx list") // bob has heard of it
+	s.must("", "allegro testnet exec bob -- request --amount 2 --note INV-9 -o json | jq -r .uri >uri")
+	s.must("", `allegro testnet exec alice -- pay "$(cat uri)" --wait finalized`)
+	s.must("", "allegro testnet exec bob -- tx list") // make sure that bob has received it
 	s.backUp("allegro@client", "/var/lib/allegro/client")
-	s.ask("", "allegro testnet stop bob && rm -r net/bob")
+	s.must("", "allegro testnet stop bob && rm -r net/bob")
 }
 
-// backUp runs those commands of docs/operators.md, "Backups", that have one of the words.
+// backUp runs the commands under "Backups" in docs/operators.md that contain one of the words.
 func (s *docReader) backUp(words ...string) {
 	s.t.Helper()
 	ran := 0
@@ -348,29 +340,22 @@ func (s *docReader) backUp(words ...string) {
 	require.NotZero(s.t, ran, "docs/operators.md backs up no %s", words)
 }
 
-// onAnvil names the anvil that is there, on a port that is free, and the home that the text
-// speaks of.
+// onAnvil substitutes the installed anvil and a free port, and creates the home that the text mentions.
 func onAnvil(s *docReader, block int) {
 	switch block {
 	case 0:
 		port := freePort(s.t)
 		s.replace("testnet/anvil/node_modules/.bin/anvil ", anviltest.Path(s.t)+" --port "+port+" ")
 		s.replace("127.0.0.1:8545", "127.0.0.1:"+port)
-		// Most of this is waiting for blocks.
+		// Shorten the wait for blocks.
 		s.replace("--chain anvil", "--chain anvil --block-time 1s")
 		s.replace("--block-time 5 ", "--block-time 1 ")
 	case 2:
-		s.ask("", "allegro init --home dave --role client")
+		s.must("", "allegro init --home dave --role client")
 	}
 }
 
-// shopHome has the home whose configuration the text is about.
-func shopHome(s *docReader, block int) {
-	s.ask("", "allegro init --home shop --role client")
-}
-
-// watched has the folder that Prometheus is configured from, a port for it, and the minute
-// in which alerts come.
+// watched copies the Prometheus configuration, picks a port, and waits for the alerts.
 func watched(s *docReader, block int) {
 	const address = "127.0.0.1:9090"
 	switch block {
@@ -379,8 +364,8 @@ func watched(s *docReader, block int) {
 		prometheustest.Path(s.t, "promtool")
 		folder, err := filepath.Abs(filepath.Join("..", "..", "testnet", "prometheus"))
 		require.NoError(s.t, err)
-		s.ask("", "mkdir testnet && cp -r "+folder+" testnet")
-		// How long a fault has to last is tested beside the rules, in no time.
+		s.must("", "mkdir testnet && cp -r "+folder+" testnet")
+		// The rules' own tests cover these durations.
 		alerts := s.path("", "testnet/prometheus/alerts.yml")
 		text, err := os.ReadFile(alerts)
 		require.NoError(s.t, err)
@@ -388,11 +373,11 @@ func watched(s *docReader, block int) {
 		s.replace(address, "127.0.0.1:"+freePort(s.t))
 	case 2:
 		text := strings.NewReplacer(s.replaced...).Replace("promtool query instant http://" + address)
-		s.ask("", "until [ $("+text+` 'ALERTS{alertstate="firing"}' | grep -c 'PeerDown\|QuorumLost') = 6 ]; do sleep 1; done`)
+		s.must("", "until [ $("+text+` 'ALERTS{alertstate="firing"}' | grep -c 'PeerDown\|QuorumLost') = 6 ]; do sleep 1; done`)
 	}
 }
 
-// freePort is a loopback port that nothing listens on now.
+// freePort returns a loopback port that is currently unused.
 func freePort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -403,7 +388,7 @@ func freePort(t *testing.T) string {
 	return port
 }
 
-// inDemo has a demo at $U, whose first payment is $ID.
+// inDemo starts a demo and sets $U to its URL and $ID to its first payment.
 func inDemo(s *docReader, block int) {
 	if block != 0 {
 		return
@@ -413,6 +398,6 @@ func inDemo(s *docReader, block int) {
 	out := s.printed("")
 	page := regexp.MustCompile(`UI +(http://\S+)`).FindStringSubmatch(out)
 	require.NotNil(s.t, page, out)
-	s.ask("", "export U="+page[1]+" ID=$(jq -r .tx_id demo/qc-T1.json)")
+	s.must("", "export U="+page[1]+" ID=$(jq -r .tx_id demo/qc-T1.json)")
 	s.copyFile("", "demo/network.toml", "", "network.toml")
 }

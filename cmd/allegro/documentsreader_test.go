@@ -24,22 +24,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// docTimeout bounds what is below one heading.
+// docTimeout bounds the commands under one heading.
 const docTimeout = 4 * time.Minute
 
-// docReader is somebody who types what a document shows: a shell on each of the hosts that a document speaks of, and what goes on in
-// the background.
+// docReader runs a document's commands, with one shell for each host that the document mentions.
 type docReader struct {
 	t        *testing.T
 	ctx      context.Context
 	dir      string
 	shells   map[string]*docShell // by host
 	replaced []string             // pairs for [strings.NewReplacer]
-	prepared int                  // blocks that were prepared for
+	prepared int                  // number of blocks whose setup has run
 	running  []*docBackground
 }
 
-// docShell is a bash that runs one command after the other, each with its output in a file.
+// docShell is a bash process that runs commands in sequence and writes each one's output to a file.
 type docShell struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
@@ -47,11 +46,11 @@ type docShell struct {
 	number int
 }
 
-// docBackground is a program that runs until its reader ends it.
+// docBackground is a program that runs until the end of the test.
 type docBackground struct {
 	host, text string
 	ready      chan struct{} // closed by isReady
-	isReady    func()        // it is of use, or has ended
+	isReady    func()        // called when the program is ready or has exited
 	ended      chan struct{}
 
 	mu      sync.Mutex // guards out and changed
@@ -76,10 +75,10 @@ func newDocReader(t *testing.T) *docReader {
 	return s
 }
 
-// replace lets a text of the document stand for another one in all commands to come.
+// replace substitutes a text in all later commands.
 func (s *docReader) replace(old, with string) { s.replaced = append(s.replaced, old, with) }
 
-// path is a file of a host.
+// path returns the path of a file on a host.
 func (s *docReader) path(host, name string) string { return filepath.Join(s.dir, "host"+host, name) }
 
 func (s *docReader) copyFile(fromHost, from, toHost, to string) {
@@ -89,7 +88,7 @@ func (s *docReader) copyFile(fromHost, from, toHost, to string) {
 	require.NoError(s.t, os.WriteFile(s.path(toHost, to), data, 0o644))
 }
 
-// shellOf starts a host's shell if it does not run.
+// shellOf returns a host's shell, which it starts if necessary.
 func (s *docReader) shellOf(host string) *docShell {
 	s.t.Helper()
 	if sh := s.shells[host]; sh != nil {
@@ -114,7 +113,7 @@ func (s *docReader) shellOf(host string) *docShell {
 	return sh
 }
 
-// do runs a text in a host's shell and returns what it printed and its exit code.
+// do runs a command in a host's shell and returns its output and exit code.
 func (s *docReader) do(host, text string) (out string, code string) {
 	s.t.Helper()
 	sh := s.shellOf(host)
@@ -129,25 +128,24 @@ func (s *docReader) do(host, text string) (out string, code string) {
 	return string(data), code
 }
 
-// ask runs a command that is not in the document and must succeed.
-func (s *docReader) ask(host, text string) string {
+// must runs a command that is not in the document and must succeed.
+func (s *docReader) must(host, text string) string {
 	s.t.Helper()
 	out, code := s.do(host, text)
 	require.Equal(s.t, "0", code, "%s\n%s", text, out)
 	return out
 }
 
-// goesOn are the commands that run until they are stopped.
-var goesOn = regexp.MustCompile(`^\S*allegro (demo( --[^o]\S*( \S+)?)*|devchain --.*|(validator|client|aggregator) run .*)$|^curl -sN |&$`)
+// longRunning matches commands that run until they are stopped.
+var longRunning = regexp.MustCompile(`^\S*allegro (demo( --[^o]\S*( \S+)?)*|devchain --.*|(validator|client|aggregator) run .*)$|^curl -sN |&$`)
 
-// judgesMachine are the commands to which a disk that is busy with something else is a fault,
-// for as long as that goes on.
-var judgesMachine = regexp.MustCompile(`(-- |allegro )doctor\b`)
+// checksDisk matches commands that fail while another process keeps the disk busy.
+var checksDisk = regexp.MustCompile(`(-- |allegro )doctor\b`)
 
-// saysReady is what they print once they are of use.
-var saysReady = regexp.MustCompile(`Ctrl-C stops|(?i)listening on \S*:\d|ready to receive web requests`)
+// readyLine matches the line that a long-running command prints when it is ready.
+var readyLine = regexp.MustCompile(`Ctrl-C stops|(?i)listening on \S*:\d|ready to receive web requests`)
 
-// run runs a command of the document and compares what it prints with what that shows.
+// run runs a documented command and compares its output with the document.
 func (s *docReader) run(c *shownCommand) {
 	s.t.Helper()
 	if strings.Contains(c.text, "npm ci ") {
@@ -155,11 +153,11 @@ func (s *docReader) run(c *shownCommand) {
 		return
 	}
 	if strings.Contains(c.text, "--chain anvil") {
-		anviltest.Path(s.t) // fails without one
+		anviltest.Path(s.t) // fails the test if anvil is missing
 	}
 	text := strings.NewReplacer(s.replaced...).Replace(c.text)
 	shown := strings.Join(c.output, "\n")
-	if goesOn.MatchString(text) {
+	if longRunning.MatchString(text) {
 		s.start(c.host, strings.TrimSuffix(strings.TrimSpace(text), "&"))
 		if len(c.output) > 0 {
 			s.compareInTime(c, s.running[len(s.running)-1], shapeOf(shown, true))
@@ -167,11 +165,11 @@ func (s *docReader) run(c *shownCommand) {
 		return
 	}
 	s.await()
-	// A document shows an error by its text, and every other command succeeds.
+	// A command must fail if the document shows an error, and succeed otherwise.
 	fails := slices.ContainsFunc(c.output, func(line string) bool { return strings.HasPrefix(line, "allegro: ") })
 	begun := time.Now()
 	out, code := s.do(c.host, text)
-	for !fails && code != "0" && judgesMachine.MatchString(text) && s.ctx.Err() == nil {
+	for !fails && code != "0" && checksDisk.MatchString(text) && s.ctx.Err() == nil {
 		time.Sleep(untilPause)
 		out, code = s.do(c.host, text)
 	}
@@ -182,8 +180,7 @@ func (s *docReader) run(c *shownCommand) {
 	}
 }
 
-// installed checks that what a command installs is there, as .ci/run does it: it is the
-// checkout's and not this test's.
+// installed checks an npm command without running it. .ci/run installs those packages into the checkout.
 func (s *docReader) installed(c *shownCommand) {
 	s.t.Helper()
 	m := regexp.MustCompile(`^\(cd (\S+) && npm ci --ignore-scripts\)$`).FindStringSubmatch(c.text)
@@ -202,13 +199,13 @@ func (s *docReader) start(host, text string) {
 	pipe := filepath.Join(s.dir, fmt.Sprintf("pipe-%d", len(s.running)))
 	require.NoError(s.t, syscall.Mkfifo(pipe, 0o600))
 	s.running = append(s.running, b)
-	s.ask(host, text+" >"+pipe+" 2>&1 &")
+	s.must(host, text+" >"+pipe+" 2>&1 &")
 	from, err := os.Open(pipe)
 	require.NoError(s.t, err)
 	go b.read(from)
 }
 
-// read keeps what the program prints until it ends.
+// read records the program's output until it exits.
 func (b *docBackground) read(from io.ReadCloser) {
 	defer close(b.ended)
 	defer b.isReady()
@@ -220,20 +217,20 @@ func (b *docBackground) read(from io.ReadCloser) {
 		close(b.changed)
 		b.changed = make(chan struct{})
 		b.mu.Unlock()
-		if saysReady.MatchString(lines.Text()) {
+		if readyLine.MatchString(lines.Text()) {
 			b.isReady()
 		}
 	}
 }
 
-// printed is what the program has printed, and a channel that is closed when there is more.
+// printed returns the output so far, and a channel that is closed when there is more.
 func (b *docBackground) printed() (out string, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.out.String(), b.changed
 }
 
-// compareInTime waits until what a program in the background prints has a shape.
+// compareInTime waits until a background program's output matches a shape.
 func (s *docReader) compareInTime(c *shownCommand, b *docBackground, shape *regexp.Regexp) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.ctx, patience)
@@ -258,7 +255,7 @@ func (s *docReader) compareInTime(c *shownCommand, b *docBackground, shape *rege
 	}
 }
 
-// await waits until everything in the background is of use.
+// await waits until all background programs are ready.
 func (s *docReader) await() {
 	s.t.Helper()
 	for _, b := range s.running {
@@ -277,7 +274,7 @@ func (s *docReader) await() {
 	}
 }
 
-// printed is what the last background program of a host has printed.
+// printed returns the output of a host's last background program.
 func (s *docReader) printed(host string) (out string) {
 	for _, b := range s.running {
 		if b.host == host {
@@ -287,7 +284,7 @@ func (s *docReader) printed(host string) (out string) {
 	return out
 }
 
-// end stops everything that the reader has started.
+// end stops all programs that the reader has started.
 func (s *docReader) end() {
 	for _, host := range s.hosts() {
 		for _, dir := range []string{"net", "on-anvil"} {
@@ -296,10 +293,10 @@ func (s *docReader) end() {
 		sh := s.shells[host]
 		_, err := io.WriteString(sh.in, "kill $(jobs -p) 2>/dev/null; wait\n")
 		err = errors.Join(err, sh.in.Close())
-		for sh.done.Scan() { // to its end, as Wait wants it
+		for sh.done.Scan() { // Wait requires that the pipe is drained
 			s.t.Logf("shell: %s", sh.done.Text())
 		}
-		_ = sh.cmd.Wait() // with what the last program of it ended with
+		_ = sh.cmd.Wait() // the status is that of the last command, which was killed
 		if err != nil {
 			s.t.Errorf("ending the shell of host %q: %v", host, err)
 		}

@@ -8,9 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// compare checks that output has the shape that the document shows: the same words, with
-// other numbers, hashes and names of who voted first. Where the document has …, anything may
-// stand. A hash that the document shows stands for the one that was printed from here on.
+// compare checks an output against its documented shape. In later commands, each documented hash is replaced by the one
+// that was printed.
 func (s *docReader) compare(c *shownCommand, out string, shape *regexp.Regexp) {
 	s.t.Helper()
 	require.Regexp(s.t, shape, out, "line %d: what %s prints has not the shape that the document shows\n%s", c.line, c.text, out)

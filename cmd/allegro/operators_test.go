@@ -13,14 +13,13 @@ import (
 
 var logRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (warn|error) \\|")
 
-// Every log line that the operator's guide explains is one that the program writes, at
-// that level.
+// Every log message in the operator's guide exists in the code, at the documented level.
 func TestOperatorsGuideExplainsRealLogs(t *testing.T) {
 	root := filepath.Join("..", "..")
 	guide, err := os.ReadFile(filepath.Join(root, "docs", "operators.md"))
 	require.NoError(t, err)
 	var code strings.Builder
-	for _, folder := range []string{"aggregator", "client", "cmd", "p2p", "tempo", "validator"} {
+	for _, folder := range []string{"aggregator", "client", "cmd", "internal", "p2p", "tempo", "validator"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join(root, folder), func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil:

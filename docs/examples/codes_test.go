@@ -25,24 +25,6 @@ func rows(t *testing.T, cells string) (all [][]string) {
 	return all
 }
 
-// The table of refusals in integrators.md matches fastpay.Classify.
-func TestTableOfRefusalsIsTheCodes(t *testing.T) {
-	var documented []string
-	for _, row := range rows(t, `(yes|no) \| (\d+) \| (\d)`) {
-		documented = append(documented, strings.Join(row, " "))
-	}
-	var want []string
-	for _, code := range fastpay.Codes() {
-		c := fastpay.Classify(code)
-		retryable := "no"
-		if c.Retryable {
-			retryable = "yes"
-		}
-		want = append(want, fmt.Sprintf("%s %s %d %d", code, retryable, c.HTTP, c.Exit))
-	}
-	require.Equal(t, want, documented)
-}
-
 // The table of HTTP error codes lists every code of the API except the demo's.
 func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 	status := make(map[string]int)
@@ -78,10 +60,15 @@ func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 	require.Equal(t, want, documented)
 }
 
-// The TypeScript wallet retries exactly the codes that the tables mark as retryable.
+// The TypeScript wallet retries exactly the codes that are retryable.
 func TestTypeScriptKnowsWhatIsRetryable(t *testing.T) {
 	var want, has []string
-	for _, row := range append(rows(t, `(yes|no) \| \d+ \| \d`), rows(t, `(yes|no) \| \d+`)...) {
+	for _, code := range fastpay.Codes() {
+		if fastpay.Classify(code).Retryable {
+			want = append(want, string(code))
+		}
+	}
+	for _, row := range rows(t, `(yes|no) \| \d+`) {
 		if row[1] == "yes" {
 			want = append(want, row[0])
 		}

@@ -1,6 +1,6 @@
 // An example: paying and being paid over HTTP step by step, with viem for the transaction. It believes
 // nothing that the aggregator says: the plan is hashed anew before it is signed, the QC is
-// verified from its bytes. docs/integrators.md explains it, pay.ts and receive.ts run it.
+// verified from its bytes. docs/tutorial-typescript.md explains it, pay.ts and receive.ts run it.
 import type { PrivateKeyAccount } from 'viem';
 import { Transaction } from 'viem/tempo';
 import { type Plan, request, type Submission } from '../packages/wallet/http.ts';

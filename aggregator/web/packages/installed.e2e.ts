@@ -25,7 +25,7 @@ const root = join(import.meta.dirname, '../../..');
 const dir = mkdtempSync(join(tmpdir(), 'allegro-first-'));
 after(() => rmSync(dir, { recursive: true }));
 const read = (name: string) => readFileSync(join(dir, name), 'utf8');
-const manual = readFileSync(join(root, 'docs/integrators.md'), 'utf8');
+const manual = ['tutorial-typescript', 'tutorial-go', 'integrators'].map((page) => readFileSync(join(root, `docs/${page}.md`), 'utf8')).join('');
 
 // npm has no network and an empty cache, and git reads local files alone: neither can fetch a stranger's code.
 const env = {
@@ -54,7 +54,7 @@ await build({
   },
 });
 
-test('the programs of docs/integrators.md work when pasted', async (t) => {
+test('the programs of the tutorials work when pasted', async (t) => {
   await using demo = await Demo.start('--block-time', '2s', '--home', join(dir, 'demo'));
   const text = manual.replaceAll('http://127.0.0.1:8080', demo.url);
   for (const [, program, name] of text.matchAll(/^```(?:js|go)\n(\/\/ (\w+\.\w+)\n.*?)^```$/gms)) writeFileSync(join(dir, name!), program!);

@@ -4,7 +4,7 @@ import { QC } from './qc.ts';
 
 const schema = 'allegro.qc/v1';
 
-/** QCFile is a QC as a JSON file: the bytes are the QC, the view must say the same (section 10). */
+/** QCFile is a QC as a JSON file: the bytes are the QC, the view must say the same (docs/formats.md). */
 export interface QCFile {
   schema: string;
   tx_id: string;

@@ -1,4 +1,4 @@
-// The page of a payment request (docs/spec.md, "Payment request").
+// The page of a payment request (docs/formats.md, "Payment request").
 import { requestURI, type PaymentRequest } from './request.ts';
 
 /** The link to a request on the aggregator's page at an address. What is paid from since on, in Unix seconds, counts for it. */

@@ -1,4 +1,4 @@
-// Payment requests as URIs (docs/spec.md, "Payment request"): one spelling, but for what comes with pasting.
+// Payment requests as URIs (docs/formats.md, "Payment request"): one spelling, but for what comes with pasting.
 import { addressFault } from '../checksum.ts';
 import { escape, unescape } from './escape.ts';
 import { peerFault } from './peers.ts';
