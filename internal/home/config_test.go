@@ -156,6 +156,7 @@ func TestConfigFileIsStrict(t *testing.T) {
 		{"type in a rule", "[[accept]]\nmax_depth = 'x'\n", "line 2: key accept.max_depth must be a whole number from 0 to 255"},
 		{"time in a rule", "[[accept]]\nmin_margin = 'x'\n", "is not a duration"},
 		{"type", "[p2p]\npublic = 'yes'\n", "line 2: key p2p.public must be true or false"},
+		{"quoted number", "[p2p]\nconnections = '8'\n", "line 2: key p2p.connections must be a whole number without quotes"},
 		{"list", "[p2p]\nlisten = 'x'\n", "line 2: key p2p.listen must be a list of quoted strings"},
 		{"address", "[client]\naccount = '0x12'\n", "line 2: key client.account: \"0x12\" is not an address"},
 		{"syntax", "[node\n", "line 1: "},

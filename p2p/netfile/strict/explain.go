@@ -71,6 +71,8 @@ func expected(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:
 		return "true or false"
+	case reflect.Int:
+		return "a whole number without quotes"
 	case reflect.Uint8:
 		return "a whole number from 0 to 255"
 	case reflect.Uint64:
