@@ -48,6 +48,6 @@ func (b *progressBar) clear() {
 	defer b.mu.Unlock()
 	if b.shown != "" {
 		b.shown = ""
-		fmt.Fprintf(b.out, eraseLine)
+		fmt.Fprint(b.out, eraseLine)
 	}
 }
