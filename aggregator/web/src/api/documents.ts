@@ -1,4 +1,4 @@
-// The JSON types of the aggregator's API. `npm run check` generates schemas.ts from openapi.yaml.
+// The JSON types of the aggregator's API. `npm run types` generates schemas.ts from openapi.yaml.
 import type { NetworkJSON as NetworkFile } from '../../verifier/index.ts';
 import type * as api from './schemas.ts';
 
