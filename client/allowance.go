@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -25,12 +24,8 @@ const (
 	maxCharges = walletapi.MaxPayments
 )
 
-// Errors of an [Allowance]: an idempotency key was used for a different payment, or too many payments were made in 24
-// hours.
-var (
-	ErrKeyReused       = walletapi.ErrKeyReused
-	ErrTooManyPayments = walletapi.ErrTooManyPayments
-)
+// ErrTooManyPayments means that an [Allowance] has made too many payments in 24 hours.
+var ErrTooManyPayments = walletapi.ErrTooManyPayments
 
 // LimitError means that a payment exceeds the remaining daily limit.
 type LimitError struct {
@@ -85,30 +80,15 @@ func loadAllowance(c *Client) (*Allowance, error) {
 	return a, err
 }
 
-// Pay is [Client.PayOnce] within the limit. It also rejects a key that has paid a different order. The error is a
-// [*LimitError], wraps [ErrKeyReused] or [ErrTooManyPayments], or is one of [Client.Pay].
+// Pay is [Client.PayOnce] within the limit. The error is a [*LimitError], wraps [ErrTooManyPayments], or is one of
+// [Client.PayOnce].
 func (a *Allowance) Pay(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
-	if id, before, err = a.client.payOnce(ctx, key, o, a.pay); before {
-		err = a.checkSameOrder(id, &o)
-	}
-	return id, before, err
+	return a.client.payOnce(ctx, key, o, a.pay)
 }
 
 // Paid returns the payment that [Allowance.Pay] would return for a repeated key. It never pays.
 func (a *Allowance) Paid(key string, o Order) (id fastpay.ID, paid bool, err error) {
-	if id, paid, err = a.client.paidOnce(sha256.Sum256([]byte(key))); paid {
-		err = a.checkSameOrder(id, &o)
-	}
-	return id, paid, err
-}
-
-// checkSameOrder returns ErrKeyReused if a payment does not match an order.
-func (a *Allowance) checkSameOrder(id fastpay.ID, o *Order) error {
-	made, held := a.client.replica.Record(id)
-	if held && !o.Matches(cmp.Or(o.From, a.client.address), new(made.Tx.Envelope())) {
-		return fmt.Errorf("%w: %s", ErrKeyReused, id)
-	}
-	return nil
+	return a.client.paidOrder(sha256.Sum256([]byte(key)), &o)
 }
 
 // Refund is [Client.Refund] within the limit.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -11,14 +12,20 @@ import (
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 )
 
+// ErrKeyReused means that an idempotency key was already used for a different payment.
+var ErrKeyReused = walletapi.ErrKeyReused
+
 // PayOnce is [Client.Pay] with an idempotency key, for callers that may repeat a request after a crash or a double
-// click. A later call with the same key signs nothing, and returns the first payment with before set. This holds across
-// restarts, and even if the order differs. A new payment is made only if the first has permanently failed or expired,
-// so that it has moved no money and never can.
+// click. A later call with the same key signs nothing, and returns the first payment with before set, also after a
+// restart. If that payment has another payer, payee, token, amount or note, the error wraps [ErrKeyReused]. A new payment
+// is made only if the first has permanently failed or expired, so that it has moved no money and never can.
+//
+// The key must not be empty. Other parties choose their own invoice numbers, so include the payee in such a key.
 func (c *Client) PayOnce(ctx context.Context, key string, o Order) (id fastpay.ID, before bool, err error) {
 	return c.payOnce(ctx, key, o, c.pay)
 }
@@ -27,12 +34,12 @@ func (c *Client) PayOnce(ctx context.Context, key string, o Order) (id fastpay.I
 type payFunc func(ctx context.Context, o Order, key *common.Hash) (fastpay.ID, error)
 
 func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) (id fastpay.ID, before bool, err error) {
-	hash := common.Hash(sha256.Sum256([]byte(key)))
-	if err := c.keyLocks.lock(ctx, hash); err != nil {
+	hash, err := c.lockKey(ctx, key)
+	if err != nil {
 		return id, false, err
 	}
 	defer c.keyLocks.unlock(hash)
-	if id, before, err = c.paidOnce(hash); before || err != nil {
+	if id, before, err = c.paidOrder(hash, &o); before || err != nil {
 		return id, before, err
 	}
 	id, err = pay(ctx, o, &hash)
@@ -41,12 +48,21 @@ func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) 
 
 // PayAgain makes another payment for a key. Later calls of [Client.PayOnce] return the new payment.
 func (c *Client) PayAgain(ctx context.Context, key string, o Order) (fastpay.ID, error) {
-	hash := common.Hash(sha256.Sum256([]byte(key)))
-	if err := c.keyLocks.lock(ctx, hash); err != nil {
+	hash, err := c.lockKey(ctx, key)
+	if err != nil {
 		return fastpay.ID{}, err
 	}
 	defer c.keyLocks.unlock(hash)
 	return c.pay(ctx, o, &hash)
+}
+
+// lockKey locks an idempotency key and returns its hash.
+func (c *Client) lockKey(ctx context.Context, key string) (common.Hash, error) {
+	if key == "" {
+		return common.Hash{}, errors.New("paying: the idempotency key is empty")
+	}
+	hash := common.Hash(sha256.Sum256([]byte(key)))
+	return hash, c.keyLocks.lock(ctx, hash)
 }
 
 // repeatedAfter is how long a payment must have waited for its quorum before an identical order counts as a repeat. A
@@ -89,6 +105,17 @@ func (c *Client) recordIntent(key *common.Hash, id fastpay.ID) error {
 		return nil
 	}
 	return c.cfg.Store.Put(map[string][]byte{string(intendedKey(*key)): id[:]}, false)
+}
+
+// paidOrder is like paidOnce, but returns ErrKeyReused if the payment does not match the order.
+func (c *Client) paidOrder(key common.Hash, o *Order) (id fastpay.ID, paid bool, err error) {
+	if id, paid, err = c.paidOnce(key); !paid {
+		return id, false, err
+	}
+	if made, held := c.replica.Record(id); held && !o.Matches(cmp.Or(o.From, c.address), new(made.Tx.Envelope())) {
+		return id, true, fmt.Errorf("%w: %s", ErrKeyReused, id)
+	}
+	return id, true, nil
 }
 
 // paidOnce returns the payment that was made for a key. paid is false if there is none, or if it has failed or expired.

@@ -55,8 +55,7 @@ func TestWhoAsksTwicePaysOnce(t *testing.T) {
 	require.Len(t, made, 2, "one payment")
 	require.Equal(t, 1, made[fastpay.ID{}], "one caller has made it")
 
-	first, _, err := c.PayOnce(t.Context(), "invoice 7", w.order(6))
-	require.NoError(t, err)
+	first := paidBefore(t, c, "invoice 7", w.order(5))
 	other, before, err := c.PayOnce(t.Context(), "invoice 8", w.order(5))
 	require.NoError(t, err)
 	require.False(t, before)
@@ -70,6 +69,35 @@ func TestWhoAsksTwicePaysOnce(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEqual(t, first, more)
 	require.Equal(t, more, paidBefore(t, c, "invoice 7", w.order(5)))
+}
+
+func TestPayOnceRejectsTheKeyOfAnotherPayment(t *testing.T) {
+	w := newWorld(t, 1)
+	mem := vfs.NewCrashableMem()
+	c := startOn(t, w, mem)
+	first, _, err := c.PayOnce(t.Context(), "1001", w.order(5))
+	require.NoError(t, err)
+	for _, c := range []*Client{c, startOn(t, w, mem.CrashClone(vfs.CrashCloneCfg{}))} {
+		for name, change := range map[string]func(o *Order){
+			"payer":  func(o *Order) { o.From = common.Address{1} },
+			"payee":  func(o *Order) { o.To = common.Address{1} },
+			"token":  func(o *Order) { o.Asset = common.Address{1} },
+			"amount": func(o *Order) { o.Amount = *uint256.NewInt(6) },
+			"note":   func(o *Order) { o.Note = "tea" },
+			"payout": func(o *Order) { o.Payout = true },
+		} {
+			other := w.order(5)
+			change(&other)
+			_, _, err := c.PayOnce(t.Context(), "1001", other)
+			require.ErrorIs(t, err, ErrKeyReused, name)
+		}
+		require.Equal(t, first, paidBefore(t, c, "1001", w.order(5)))
+	}
+
+	_, _, err = c.PayOnce(t.Context(), "", w.order(5))
+	require.ErrorContains(t, err, "key is empty")
+	_, err = c.PayAgain(t.Context(), "", w.order(5))
+	require.ErrorContains(t, err, "key is empty")
 }
 
 // Repeats detects an order that is identical to a pending payment, also after a restart. Different orders, and one that

@@ -118,7 +118,11 @@ func (s *service) submit(ctx context.Context, via frontEnd, o planner.Order, key
 		id, err = s.wallet.PayAgain(ctx, key, o)
 		return id, false, err
 	case key != "":
-		return s.wallet.PayOnce(ctx, key, o)
+		// The key is that of a payment request, which counts as paid whichever of the wallet's accounts has paid it.
+		if id, before, err = s.wallet.PayOnce(ctx, key, o); errors.Is(err, ErrKeyReused) {
+			err = nil
+		}
+		return id, before, err
 	}
 	if first, repeats := s.wallet.Repeats(o); repeats && !again {
 		return id, false, &api.Error{

@@ -21,8 +21,10 @@ func (w *wallet) pay(ctx context.Context, out io.Writer, payee, amount, invoice 
 	if err != nil {
 		return err
 	}
-	id, before, err := w.PayOnce(ctx, invoice, client.Order{
-		To: common.HexToAddress(payee), Asset: common.Address(w.asset.Address), Amount: units,
+	to := common.HexToAddress(payee)
+	key := to.Hex() + " " + invoice // two payees may use the same invoice number
+	id, before, err := w.PayOnce(ctx, key, client.Order{
+		To: to, Asset: common.Address(w.asset.Address), Amount: units,
 		Parents: client.Parents{Auto: true}, Note: invoice,
 	})
 	switch {
