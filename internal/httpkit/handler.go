@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -123,9 +125,36 @@ func Read(r *http.Request, into any) error {
 	if body, err = strict.Text(body); err != nil {
 		return BadRequestf("the body %v", err)
 	}
+	return decode(body, into)
+}
+
+// ReadWithoutNulls is like [Read], but rejects null as the body or as the value of a field. Many languages encode an
+// unset variable or NaN as null, which the decoder would treat as an omitted field and thus as its default.
+func ReadWithoutNulls(r *http.Request, into any) error {
+	var body json.RawMessage
+	if err := Read(r, &body); err != nil {
+		return err
+	}
+	if err := decode(body, into); err != nil {
+		return err
+	}
+	var fields map[string]any
+	if json.Unmarshal(body, &fields) != nil || fields == nil {
+		return BadRequestf("the body must be a JSON object")
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if fields[name] == nil {
+			return BadRequestf("%s is null: give it a value, or leave it out", name)
+		}
+	}
+	return nil
+}
+
+// decode decodes a single JSON document without unknown fields.
+func decode(body []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
-	err = d.Decode(into)
+	err := d.Decode(into)
 	if err == nil {
 		if _, more := d.Token(); !errors.Is(more, io.EOF) {
 			err = errors.New("more than one JSON document")

@@ -186,7 +186,7 @@ func (h *httpAPI) findPayment(_ context.Context, r *http.Request) (id fastpay.ID
 
 func (h *httpAPI) postPayment(ctx context.Context, r *http.Request) (id fastpay.ID, before bool, err error) {
 	in := payInput{parents: planner.Parents{Auto: true}}
-	if err := httpkit.Read(r, &in); err != nil {
+	if err := httpkit.ReadWithoutNulls(r, &in); err != nil {
 		return id, false, err
 	}
 	key, err := httpkit.IdempotencyKey(r)
@@ -209,7 +209,7 @@ func (h *httpAPI) postPayment(ctx context.Context, r *http.Request) (id fastpay.
 
 func (h *httpAPI) postRefund(ctx context.Context, r *http.Request) (id fastpay.ID, before bool, err error) {
 	in := refundInput{number: r.PathValue("number"), until: r.URL.Query().Get("until")}
-	if err := httpkit.Read(r, &in); err != nil {
+	if err := httpkit.ReadWithoutNulls(r, &in); err != nil {
 		return id, false, err
 	}
 	if in.key, err = httpkit.IdempotencyKey(r); in.key == "" {

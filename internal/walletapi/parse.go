@@ -57,6 +57,17 @@ func (s *service) money(via frontEnd, assetName string, amount *string) (common.
 	return common.Address(asset.Address), &units, err
 }
 
+// optionalAsset returns the name of an asset, or fallback for nil. An empty string is an error, as in optionalAddress.
+func optionalAsset(text *string, fallback string) (string, error) {
+	if text == nil {
+		return fallback, nil
+	}
+	if *text == "" {
+		return "", httpkit.BadRequestf("asset is empty: give it a value, or leave it out")
+	}
+	return *text, nil
+}
+
 // optionalAddress parses an address, and returns zero only for nil. An empty string is an error, so that a blank form
 // field cannot send money to a default.
 func optionalAddress(name string, text *string) (a common.Address, err error) {

@@ -26,7 +26,7 @@ type payInput struct {
 	From    *string `json:"from"`
 	To      string  `json:"to"`
 	Amount  string  `json:"amount"`
-	Asset   string  `json:"asset"`
+	Asset   *string `json:"asset"`
 	Note    string  `json:"note"`
 	Request string  `json:"request"` // URI of a payment request, in place of To, Amount, Asset and Note
 
@@ -66,8 +66,12 @@ func (s *service) orderOf(ctx context.Context, via frontEnd, from common.Address
 	if in.payout && strings.EqualFold(in.Amount, "all") {
 		text = nil
 	}
+	asset, err := optionalAsset(in.Asset, "")
+	if err != nil {
+		return o, err
+	}
 	var amount *uint256.Int
-	if o.Asset, amount, err = s.money(via, in.Asset, text); err != nil {
+	if o.Asset, amount, err = s.money(via, asset, text); err != nil {
 		return o, err
 	}
 	if amount == nil {
@@ -83,7 +87,7 @@ func (s *service) payRequest(ctx context.Context, via frontEnd, from common.Addr
 	if in.payout {
 		return id, false, httpkit.BadRequestf("a payment request is paid inside the vault: leave out payout")
 	}
-	if cmp.Or(in.To, in.Asset, in.Amount, in.Note) != "" {
+	if cmp.Or(in.To, in.Amount, in.Note) != "" || in.Asset != nil && *in.Asset != "" {
 		return id, false, httpkit.BadRequestf("a payment request already names the payee and the amount: leave out to, asset, amount and note")
 	}
 	r, err := request.Parse(in.Request)
@@ -146,7 +150,7 @@ type RefundOrder struct {
 // refundInput is a refund as a front end received it. The exported fields are the HTTP API's request body.
 type refundInput struct {
 	Amount *string `json:"amount"`
-	Asset  string  `json:"asset"`
+	Asset  *string `json:"asset"`
 	Payer  *string `json:"payer"`
 	To     *string `json:"to"`
 
@@ -160,9 +164,13 @@ func (s *service) refund(ctx context.Context, via frontEnd, in *refundInput) (id
 	if err != nil {
 		return id, false, err
 	}
+	asset, err := optionalAsset(in.Asset, inv.Asset)
+	if err != nil {
+		return id, false, err
+	}
 	// Until pins this invoice, in case its number is reused while the refund waits.
 	o := RefundOrder{Invoice: inv.Number, Until: created.Add(time.Microsecond), Key: in.key}
-	if o.Asset, o.Amount, err = s.money(via, cmp.Or(in.Asset, inv.Asset), in.Amount); err != nil {
+	if o.Asset, o.Amount, err = s.money(via, asset, in.Amount); err != nil {
 		return id, false, err
 	}
 	if o.Payer, err = optionalAddress("payer", in.Payer); err != nil {

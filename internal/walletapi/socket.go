@@ -120,7 +120,7 @@ func (s socketAPI) resume(_ context.Context, req *api.ResumeRequest) (any, error
 
 func (s socketAPI) postPayment(ctx context.Context, req *api.PayRequest) (any, error) {
 	in := payInput{
-		From: document.OrNull(req.From), To: req.To, Amount: req.Amount, Asset: req.Asset, Note: req.Note, Request: req.Request,
+		From: document.OrNull(req.From), To: req.To, Amount: req.Amount, Asset: document.OrNull(req.Asset), Note: req.Note, Request: req.Request,
 		parents: planner.Parents{Auto: req.Auto}, payout: req.Payout, again: req.Again,
 	}
 	for _, text := range req.Parents {
@@ -140,7 +140,7 @@ func (s socketAPI) postPayment(ctx context.Context, req *api.PayRequest) (any, e
 
 func (s socketAPI) postRefund(ctx context.Context, req *api.RefundRequest) (any, error) {
 	id, before, err := s.refund(ctx, viaSocket, &refundInput{
-		Amount: document.OrNull(req.Amount), Asset: req.Asset, Payer: document.OrNull(req.Payer), To: document.OrNull(req.To),
+		Amount: document.OrNull(req.Amount), Asset: document.OrNull(req.Asset), Payer: document.OrNull(req.Payer), To: document.OrNull(req.To),
 		number: req.Number, until: req.Until, key: req.Key,
 	})
 	if err != nil {

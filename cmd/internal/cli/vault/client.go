@@ -157,6 +157,9 @@ func (v *vaultClient) writeRequest(r *vault.Request, doc vaultDocument, advice s
 
 // asset returns the asset that --asset names.
 func (v *vaultClient) asset() (netfile.Asset, error) {
+	if _, err := cli.FlagValues(v.cmd, "asset"); err != nil {
+		return netfile.Asset{}, err
+	}
 	asset, err := v.file.AssetNamed(v.cmd.String("asset"))
 	if err != nil {
 		return asset, cli.Usage(err)

@@ -56,6 +56,9 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if _, err := cli.Timeout(cmd); err != nil {
 		return err
 	}
+	if _, err := cli.FlagValues(cmd, "from", "asset"); err != nil {
+		return err
+	}
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err

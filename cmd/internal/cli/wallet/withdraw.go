@@ -17,6 +17,9 @@ func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) 
 	if err != nil {
 		return err
 	}
+	if _, err := cli.FlagValues(cmd, "asset"); err != nil {
+		return err
+	}
 	contacts, err := h.Contacts()
 	if err != nil {
 		return cli.Usage(err)
