@@ -167,6 +167,9 @@ func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Blo
 	if err != nil {
 		return turn.Block() != planned && ctx.Err() == nil, err
 	}
+	if err := ctx.Err(); err != nil { // nothing above is sure to check it, and the next step cannot be undone
+		return false, err
+	}
 	if err = c.recordIntent(key, tx.ID()); err == nil {
 		err = turn.Record(promise)
 	}

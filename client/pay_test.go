@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"os"
 	"reflect"
@@ -142,4 +143,21 @@ func (s *syncCounter) count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.n
+}
+
+func TestCanceledCallDoesNotPay(t *testing.T) {
+	w := newWorld(t, 1)
+	c := startOn(t, w, vfs.NewMem())
+	first, err := c.Pay(t.Context(), w.order(1))
+	require.NoError(t, err)
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range 1_000 { // a select chooses at random between a free lock and an ended context
+		_, err := c.Pay(canceled, w.order(1))
+		require.ErrorIs(t, err, context.Canceled)
+	}
+	second, err := c.Pay(t.Context(), w.order(1))
+	require.NoError(t, err)
+	tx, _ := c.replica.Tx(second)
+	require.Equal(t, first, tx.Envelope().Prev)
 }
