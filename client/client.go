@@ -41,7 +41,9 @@ type Client struct {
 	guard    *signerGuard
 	notes    *notes.Post
 
-	running *running // nil unless Open or Create has started the client
+	running    *running        // nil unless Open or Create has started the client
+	lifetime   context.Context // ends when the client is closed
+	markClosed context.CancelFunc
 
 	planner   *planner.Planner // tracks the client's own payments as promises
 	keyLocks  keyLocks
@@ -60,6 +62,7 @@ func New(cfg Config) (c *Client, err error) {
 		return nil, err
 	}
 	c = &Client{cfg: cfg, address: crypto.PubkeyToAddress(cfg.Key.PublicKey), metrics: newMetrics(cfg.Registerer)}
+	c.lifetime, c.markClosed = context.WithCancel(context.Background())
 	c.kind = kindOf(c)
 	c.assembly, err = peer.Assemble(p2p.RoleClient, replica.Config{
 		Rules: cfg.Rules, Chain: cfg.Chain, Store: cfg.Store,
@@ -202,7 +205,9 @@ func (c *Client) followChain(ctx context.Context) error {
 }
 
 // Wait blocks until a payment reaches the stage want, a later one or a terminal one. It returns the stage reached.
-func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (fastpay.Stage, error) {
+func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (_ fastpay.Stage, err error) {
+	ctx, finish := c.untilClosed(ctx)
+	defer finish(&err)
 	if rec, known := c.replica.Record(id); known && rec.Final {
 		return rec.Stage, nil // also covers a payment that is only in the history on disk
 	}
@@ -226,10 +231,12 @@ const askTimeout = 5 * time.Second
 
 // Ask fetches a payment from the connected validators, and then its outcome from the chain node. It is needed for
 // payments between other accounts, to which the client does not subscribe.
-func (c *Client) Ask(ctx context.Context, id fastpay.ID) error {
+func (c *Client) Ask(ctx context.Context, id fastpay.ID) (err error) {
+	ctx, finish := c.untilClosed(ctx)
+	defer finish(&err)
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	err := c.replica.Refresh(ctx, c.node, []fastpay.ID{id})
+	err = c.replica.Refresh(ctx, c.node, []fastpay.ID{id})
 	c.replica.AskNode()
 	return errors.Join(err, c.replica.Wait(ctx, func(b *fastpay.Board) bool { return !b.Asks(id) }))
 }
@@ -248,7 +255,9 @@ func (c *Client) poll(ctx context.Context, id fastpay.ID) {
 
 // WaitReady blocks until the client has seen the chain, and a quorum of validators is connected and has sent the
 // history of its accounts. The error names the missing validators.
-func (c *Client) WaitReady(ctx context.Context) error {
+func (c *Client) WaitReady(ctx context.Context) (err error) {
+	ctx, finish := c.untilClosed(ctx)
+	defer finish(&err)
 	turn, err := c.planner.Take(ctx)
 	if err != nil {
 		return err

@@ -12,7 +12,9 @@ import (
 // NoteDelivery waits until it is known whether the payee receives the text of a payment's note or only its hash. That
 // takes two round trips after [Client.Pay], so call it before closing the client. It returns [notes.Pending] if ctx
 // ends first, and "" for a payment without a note or with Order.HashOnly. The error comes from the store.
-func (c *Client) NoteDelivery(ctx context.Context, id fastpay.ID) (notes.Delivery, error) {
+func (c *Client) NoteDelivery(ctx context.Context, id fastpay.ID) (_ notes.Delivery, err error) {
+	ctx, finish := c.untilClosed(ctx)
+	defer finish(&err)
 	return c.notes.Delivery(ctx, id)
 }
 

@@ -83,6 +83,7 @@ func open(ctx context.Context, h *home.Home, edit []func(*Config)) (*Client, err
 	ctx, r.stop = context.WithCancel(context.WithoutCancel(ctx))
 	go func() {
 		defer close(r.done)
+		defer c.markClosed()
 		r.err = server.Run(ctx)
 	}()
 	select {
@@ -100,6 +101,9 @@ func (c *Client) NewAccount() (common.Address, error) {
 	r := c.running
 	if r == nil {
 		return common.Address{}, errors.New("client: NewAccount requires a home directory: generate a key and use AddAccounts instead")
+	}
+	if c.lifetime.Err() != nil { // another process may own the home directory now
+		return common.Address{}, ErrClosed
 	}
 	r.accountMutex.Lock()
 	defer r.accountMutex.Unlock()
@@ -152,16 +156,4 @@ func (c *Client) wait(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	return c.Close()
-}
-
-// Close stops a client from [Open] or [Create]. If the client had already failed, it returns that error. Pending
-// payments resume when the home directory is opened again. A client from [New] stops with the context of [Client.Run].
-func (c *Client) Close() error {
-	r := c.running
-	if r == nil {
-		return c.node.Close()
-	}
-	r.stop()
-	<-r.done
-	return r.err
 }

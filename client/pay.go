@@ -54,7 +54,9 @@ var ErrUnknownAccount = walletapi.ErrUnknownAccount
 func (c *Client) Pay(ctx context.Context, o Order) (fastpay.ID, error) { return c.pay(ctx, o, nil) }
 
 // pay makes a payment and stores its idempotency key, which may be nil, with it.
-func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (fastpay.ID, error) {
+func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (_ fastpay.ID, err error) {
+	ctx, finish := c.untilClosed(ctx)
+	defer finish(&err)
 	if o.From == (common.Address{}) {
 		o.From = c.address
 	}
@@ -210,7 +212,9 @@ func (c *Client) send(txs []*fastpay.Tx) {
 // Funds returns what an account holds and can spend of an asset, based on the pinned finalized block and the payments
 // that this client holds. The result is complete for the client's own accounts. For other accounts it covers only the
 // payments that the client has received.
-func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (fastpay.Funds, fastpay.Block, error) {
+func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (_ fastpay.Funds, _ fastpay.Block, err error) {
+	ctx, finish := c.untilClosed(ctx)
+	defer finish(&err)
 	if err := c.replica.CompleteCredits(ctx, c.node, owner); err != nil && ctx.Err() == nil {
 		logger.Debugw("fetching the dependencies of incoming payments failed", "error", err)
 	}

@@ -24,6 +24,9 @@ var ErrStoreFailed = errors.New("store failed: check the disk, then restart")
 // anything else.
 var ErrStoreDamaged = errors.New("store is damaged: it may be missing votes or payments that this peer has signed, so do not use it")
 
+// ErrClosed means that a store, or the peer that owns it, was used after Close.
+var ErrClosed = errors.New("the peer is closed")
+
 const (
 	// closeTimeout limits the wait for a failed store to close. Pebble may be waiting for a goroutine that the failure
 	// has ended.
@@ -46,6 +49,11 @@ type Store struct {
 	// applyMu is held while Pebble applies a write, but not during the disk sync. After a disk failure Pebble may panic
 	// with its own lock held. The next writer must then see the failed store instead of waiting for that lock.
 	applyMu sync.Mutex
+
+	// Pebble panics if it is used after Close, so Close waits for the calls in progress and later ones fail.
+	callsMu sync.Mutex
+	calls   sync.WaitGroup
+	closed  bool
 
 	replica *Replica // the last Replica that used the store; Close saves its pending changes
 }
@@ -156,7 +164,7 @@ func syncDir(fs vfs.FS, dir string) error {
 }
 
 // Close flushes and closes the database. If the store has failed, Close releases as much as it can and returns that
-// error.
+// error. Later reads and writes return [ErrClosed].
 func (s *Store) Close() error {
 	var unsaved error
 	if s.replica != nil {
@@ -164,9 +172,13 @@ func (s *Store) Close() error {
 			unsaved = err
 		}
 	}
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
-	closed := guarded(s.db.Close)
+	s.callsMu.Lock()
+	s.closed = true
+	s.callsMu.Unlock()
+	closed := guarded(func() error {
+		s.calls.Wait()
+		return s.db.Close()
+	})
 	select {
 	case err := <-closed:
 		return errors.Join(s.Failed(), unsaved, err, s.mark.close())
@@ -179,6 +191,20 @@ func (s *Store) Close() error {
 	case <-timer.C:
 	}
 	return errors.Join(s.Failed(), s.mark.close())
+}
+
+// enter registers a call that uses the database. Unless it returns an error, the caller must call s.calls.Done.
+func (s *Store) enter() error {
+	s.callsMu.Lock()
+	defer s.callsMu.Unlock()
+	if err := s.Failed(); err != nil {
+		return err
+	}
+	if s.closed {
+		return ErrClosed
+	}
+	s.calls.Add(1)
+	return nil
 }
 
 // Failed returns the error that made the store fail, or nil.
@@ -228,9 +254,10 @@ func (s *Store) await(w *Write, sync bool) error {
 			s.fail(err)
 		}
 	}
-	if err := s.Failed(); err != nil {
-		return err // logFS hid the error from Pebble
+	if err := s.enter(); err != nil {
+		return err // logFS hides a disk error from Pebble
 	}
+	defer s.calls.Done()
 	if sync {
 		s.mark.advance(uint64(w.batch.SeqNum()) + uint64(w.batch.Count()))
 	}
@@ -241,9 +268,10 @@ func (s *Store) await(w *Write, sync bool) error {
 func (s *Store) apply(w *Write, sync bool) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	if err := s.Failed(); err != nil {
+	if err := s.enter(); err != nil {
 		return err
 	}
+	defer s.calls.Done()
 	err := s.runOrFail(func() error {
 		if sync {
 			// Pebble does not sync an empty batch, but earlier commits depend on this sync.
@@ -340,9 +368,10 @@ func (s *Store) Put(values map[string][]byte, sync bool) error {
 
 // Get returns the value of a key, or nil if there is none.
 func (s *Store) Get(key []byte) ([]byte, error) {
-	if err := s.Failed(); err != nil {
+	if err := s.enter(); err != nil {
 		return nil, err
 	}
+	defer s.calls.Done()
 	value, closer, err := s.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
@@ -364,9 +393,10 @@ func (s *Store) Each(prefix []byte, visit func(key, value []byte) error) error {
 // Range calls visit for the keys in [lower, upper) until it returns false. The order is descending if backwards is set.
 // The slices are valid only during the call.
 func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (more bool, err error)) (err error) {
-	if err := s.Failed(); err != nil {
+	if err := s.enter(); err != nil {
 		return err
 	}
+	defer s.calls.Done()
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {
 		return fmt.Errorf("reading store: %w", wrapCorruption(err))

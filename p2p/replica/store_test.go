@@ -263,3 +263,29 @@ func TestStoreWaitsForRoom(t *testing.T) {
 		require.NoError(t, store.Close())
 	})
 }
+
+// Close waits for a read in progress. Later calls return an error instead of making Pebble panic.
+func TestStoreAfterClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := replica.OpenStore("/data", vfs.NewMem())
+		require.NoError(t, err)
+		values := map[string][]byte{"k1": {1}, "k2": {2}}
+		require.NoError(t, s.Put(values, true))
+		closed, visited := make(chan error, 1), 0
+		require.NoError(t, s.Each([]byte("k"), func(key, _ []byte) error {
+			if visited++; visited == 1 {
+				go func() { closed <- s.Close() }()
+			}
+			synctest.Wait()
+			require.Empty(t, closed)
+			_, err := s.Get(key)
+			require.ErrorIs(t, err, replica.ErrClosed)
+			return nil
+		}))
+		require.Equal(t, 2, visited)
+		require.NoError(t, <-closed)
+		require.ErrorIs(t, s.Put(values, true), replica.ErrClosed)
+		require.ErrorIs(t, s.Each([]byte("k"), nil), replica.ErrClosed)
+		require.NoError(t, s.Failed())
+	})
+}
