@@ -136,7 +136,7 @@ test('no payment to an account is missed, however often its events break off', a
     [200, { payments: [told('second'), told('first'), told('old')] }],
     [404, { code: 'NOT_FOUND', error: 'no such route' }],
   ];
-  assert.deepEqual(await toldUntilGone(payee), ['first', 'second', 'first']);
+  assert.deepEqual(await toldUntilGone(payee), ['first', 'first', 'second']);
   assert.deepEqual(cursors, [undefined, 'run-1', 'run-4']);
 });
 
@@ -153,6 +153,6 @@ test('a payment is not missed that happens before the first stream is open', asy
     [200, { payments: [told('second'), told('first'), told('old')] }],
     [404, { code: 'NOT_FOUND', error: 'no such route' }],
   ];
-  assert.deepEqual(await toldUntilGone(payee), ['first', 'second', 'first']);
+  assert.deepEqual(await toldUntilGone(payee), ['first', 'first', 'second']);
   assert.deepEqual(cursors, [undefined, undefined]);
 });

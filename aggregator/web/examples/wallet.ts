@@ -8,6 +8,7 @@ import { acceptSigned, check, type Order } from '../src/pay/signing.ts';
 import { callsOf, fromHex, Network, type NetworkJSON, type QC, toHex, transferOf } from '../verifier/index.ts';
 
 export * from '../packages/wallet/http.ts';
+export { incoming } from '../packages/wallet/incoming.ts';
 
 /** What UNITS are in a command line. */
 export const UNITS = "UNITS are the token's smallest units, in digits: 1000000 are 1.00 pathUSD";

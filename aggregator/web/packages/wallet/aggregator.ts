@@ -9,7 +9,11 @@ import type { QC } from '../../verifier/qc.ts';
 import { fileOf } from '../../verifier/qcfile.ts';
 import { type Certified, certifiedBy } from '../verifier/certified.ts';
 import { type Content, readNetworkFile } from '../verifier/files.ts';
-import { fetchQC, incoming, patiently, Refused, request } from './http.ts';
+import { fetchQC, patiently, Refused, request } from './http.ts';
+import { incoming } from './incoming.ts';
+
+/** How many handled payments `receive` remembers beyond their expiry, because an id is repeated after a gap. */
+const REMEMBERED = 100_000;
 
 /** A payment whose QC was verified here. */
 export interface Payment extends Certified {
@@ -22,7 +26,7 @@ export interface Receiving {
   asset?: string;
   /** Ends the waiting: the loop throws the signal's reason. */
   signal?: AbortSignal;
-  /** Is told of each certified payment that is not handed out. */
+  /** Is called for each certified payment that is not yielded. Without it, the loop throws if it was too late for a payment that has executed. */
   skipped?: (payment: Payment, reason: string) => void;
 }
 
@@ -118,7 +122,7 @@ export class Aggregator {
   }
 
   private async *received(payee: Hex, asset: Asset, told: AsyncGenerator<string>, { signal, skipped }: Receiving): AsyncGenerator<Payment> {
-    const seen = new Map<string, bigint>(); // until they expire: from then on they are refused anyway
+    const seen = new Map<string, bigint>(); // with their expiry
     for await (const id of told) {
       if (seen.has(parseTxId(id))) continue;
       const qc = await patiently(() => this.qc(id), signal).catch((problem: unknown) => {
@@ -133,7 +137,7 @@ export class Aggregator {
       // With a gap in the closure the payment may never settle. A later event reports its block or its end.
       if (complete === false && !factsOf(stage).executed && !endedBadly(stage)) continue;
       for (const [old, validBefore] of seen) {
-        if (validBefore > now()) break;
+        if (validBefore > now() || seen.size <= REMEMBERED) break;
         seen.delete(old);
       }
       seen.set(payment.txId, payment.validBefore);
@@ -141,8 +145,11 @@ export class Aggregator {
       else if (payment.asset !== asset.address) skipped?.(payment, 'it pays another token');
       else if (endedBadly(stage)) skipped?.(payment, `the aggregator reports that it is ${stage}`);
       else if (this.network.outlivesEpoch(qc.tx.envelope)) skipped?.(payment, "it outlives its committee's epoch");
-      else if (payment.deadline <= now() + this.network.minSettle / 2n) skipped?.(payment, 'too little time is left for a block to include it');
-      else yield payment;
+      else if (payment.deadline > now() + this.network.minSettle / 2n) yield payment;
+      else if (!factsOf(stage).executed || payment.validBefore > now() + this.network.minSettle / 2n) skipped?.(payment, 'too little time is left for a block to include it');
+      // An outage or a backlog has used up the payment's lifetime. A QC does not prove that it executed in time.
+      else if (skipped) skipped(payment, `it was found too late: the aggregator reports that it is ${stage}, which only the chain can confirm`);
+      else throw new Error(`payment ${payment.txId} was found too late: the aggregator reports that it is ${stage}, which only the chain can confirm; pass the option skipped to handle such payments`);
     }
   }
 

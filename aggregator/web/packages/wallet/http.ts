@@ -1,5 +1,4 @@
 // The HTTP API of an aggregator, as far as a wallet uses it.
-import { parseEvents } from '../../src/api/stream.ts';
 import type { Fields } from '../../verifier/fields.ts';
 import type { Network } from '../../verifier/network.ts';
 import type { QC } from '../../verifier/qc.ts';
@@ -9,9 +8,6 @@ const MAX_ANSWER = 16 << 20;
 
 /** How long a program waits before it asks again, in milliseconds. */
 const AGAIN = 1000;
-
-/** An event stream that is silent for longer is dead: it says every 15 s that it is alive. */
-const SILENCE = 40_000;
 
 /** The plan that an aggregator answers with, as far as a wallet uses it. */
 export interface Plan {
@@ -73,65 +69,6 @@ export async function submit(url: string, { signed_tx, envelope }: Submission, a
   }
 }
 
-/**
- * The ids of payments to an account as an aggregator tells of them, without end: of those that
- * come after this has returned, each several times, from the first vote to the final block.
- */
-export async function incoming(url: string, payee: string, signal?: AbortSignal): Promise<AsyncGenerator<string>> {
-  // More than may still be on their way: what is told of these is not new.
-  const before = new Set((await latest(url, payee)).map((p) => p.tx_id));
-  return follow(url, payee, (p) => p.to.toLowerCase() === payee.toLowerCase() && !before.has(p.tx_id), signal);
-}
-
-/**
- * Follows the events of an account. A stream that breaks is taken up where it was, and the list
- * has what happened before the first one was open, so that none is missed.
- */
-async function* follow(url: string, account: string, wanted: (p: Told) => boolean, signal?: AbortSignal): AsyncGenerator<string> {
-  let last = ''; // id of the last event; without one a stream begins at the newest event
-  async function* listed() {
-    for (const p of await patiently(() => latest(url, account), signal)) if (wanted(p)) yield p.tx_id;
-  }
-  for (;; await pause()) {
-    const silence = new AbortController();
-    const watch = () => setTimeout(() => silence.abort(new DOMException('the event stream timed out', 'TimeoutError')), SILENCE);
-    let timer = watch();
-    try {
-      const headers = { Accept: 'text/event-stream', ...(last && { 'Last-Event-ID': last }) };
-      const response = await fetch(`${url}/api/v1/events?types=payment&address=${account}`, { headers, signal: signal ? AbortSignal.any([silence.signal, signal]) : silence.signal });
-      if (!response.ok) throw await refusalOf(response);
-      if (!last) yield* listed();
-      const alive = new TransformStream<Uint8Array, Uint8Array>({ transform: (chunk, out) => { clearTimeout(timer); timer = watch(); out.enqueue(chunk); } });
-      for await (const { event, data } of parseEvents(response.body!.pipeThrough(alive), (id) => { last = id; })) {
-        // After a reset events are missing: the list has what they told.
-        if (event === 'reset') {
-          yield* listed();
-          continue;
-        }
-        const told = JSON.parse(data) as Told;
-        if (wanted(told)) yield told.tx_id;
-      }
-    } catch (problem) {
-      signal?.throwIfAborted();
-      if (!passing(problem)) throw problem;
-    } finally {
-      clearTimeout(timer);
-      silence.abort(); // who has what they want leaves, maybe before the stream was read
-    }
-  }
-}
-
-/** The latest payments from and to an account. */
-async function latest(url: string, account: string): Promise<Told[]> {
-  return (await request<{ payments: Told[] }>(`${url}/api/v1/payments?limit=200&address=${account}`)).payments;
-}
-
-/** A payment as an aggregator tells of it, as far as a payee uses it. */
-interface Told {
-  tx_id: string;
-  to: string;
-}
-
 /** Asks until there is an answer, or none that time could change. */
 export async function patiently<T>(ask: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   for (;; await pause()) {
@@ -145,7 +82,7 @@ export async function patiently<T>(ask: () => Promise<T>, signal?: AbortSignal):
 }
 
 /** Whether the same request may succeed later: nobody answered it, or somebody said so. */
-function passing(problem: unknown): boolean {
+export function passing(problem: unknown): boolean {
   return problem instanceof Refused ? problem.retryable : problem instanceof TypeError || problem instanceof DOMException;
 }
 
@@ -181,7 +118,7 @@ async function textOf(response: Response): Promise<string> {
   throw new Error(`the response from ${response.url} is longer than ${MAX_ANSWER} bytes`);
 }
 
-async function refusalOf(response: Response): Promise<Refused> {
+export async function refusalOf(response: Response): Promise<Refused> {
   const { status, url } = response;
   const text = await textOf(response);
   try {
