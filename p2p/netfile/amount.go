@@ -85,6 +85,15 @@ func ParseAmount(text string, decimals uint8) (uint256.Int, error) {
 	return units, nil
 }
 
+// AsThousands returns the whole number that an amount such as "2.500" means where the point separates thousands.
+// [ParseAmount] reads that point as the decimal separator. ambiguous is false for all other amounts.
+func AsThousands(text string) (whole string, ambiguous bool) {
+	if text = strings.TrimSpace(text); strings.Count(text, ".") != 1 {
+		return "", false
+	}
+	return ungroup(text, ".")
+}
+
 const (
 	// groupMarks are the accepted digit group separators: comma, point, three kinds of space and two apostrophes.
 	groupMarks  = ",. \u00a0\u202f'’"

@@ -123,3 +123,14 @@ func FuzzParseAmount(f *testing.F) {
 		}
 	})
 }
+
+func TestAsThousands(t *testing.T) {
+	for text, want := range map[string]string{
+		"2.500": "2500", " 999.001 ": "999001",
+		"2.50": "", "2.5000": "", "0.500": "", ".500": "", "1000.500": "", "1,000.500": "", "1.000,500": "", "1.000.000": "", "2500": "", "": "", "all": "",
+	} {
+		if whole, ambiguous := AsThousands(text); whole != want || ambiguous != (want != "") {
+			t.Errorf("AsThousands(%q) = %q, %v; want %q", text, whole, ambiguous, want)
+		}
+	}
+}

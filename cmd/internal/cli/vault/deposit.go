@@ -16,6 +16,7 @@ func depositVault(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+	cli.NoteIfAmbiguous(cmd, text)
 	return withVault(ctx, cmd, nil, func(v *vaultClient) error {
 		asset, err := v.asset()
 		if err != nil {

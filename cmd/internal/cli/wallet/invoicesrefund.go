@@ -57,6 +57,7 @@ func refundInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON
 	if err != nil {
 		return err
 	}
+	cli.NoteIfAmbiguous(cmd, req.Amount)
 	p := paymentFlow{cmd: cmd, session: s, target: target, asJSON: asJSON, printer: printer, dialer: dialPeers(ctx, s.Client, nil)}
 	defer p.dialer.stop()
 	err = p.refund(ctx, req, timeout)

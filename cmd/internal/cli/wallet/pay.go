@@ -71,6 +71,7 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+	cli.NoteIfAmbiguous(cmd, req.Amount)
 	submitting := false
 	err = cli.RunSession(ctx, cmd, func(s *cli.Session) error {
 		if ctx.Err() != nil {

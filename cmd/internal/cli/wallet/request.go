@@ -89,6 +89,7 @@ func createRequest(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	if asJSON && cmd.Bool("qr") {
 		return cli.Usagef("--qr cannot be combined with -o json")
 	}
+	cli.NoteIfAmbiguous(cmd, cmd.String("amount"))
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
 		payee, err := ownAccount(ctx, s, cmd.String("to"))
 		if err != nil {

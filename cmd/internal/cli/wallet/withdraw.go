@@ -27,6 +27,7 @@ func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) 
 	if h.Config().Node.Role != p2p.RoleClient {
 		return cli.Usagef("%s has no funds in the vault: name a client's home with --home", cli.WithArticle(h.Config().Node.Role))
 	}
+	cli.NoteIfAmbiguous(cmd, amount)
 	req := &api.PayRequest{To: h.Config().Client.Account.String(), Amount: amount, Asset: cmd.String("asset"), Auto: true, Payout: true}
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
 		p := paymentFlow{cmd: cmd, session: s, target: fastpay.StageIncluded, asJSON: asJSON, printer: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, dialer: dialPeers(ctx, s.Client, nil)}
