@@ -458,7 +458,7 @@ func TestReadsPerPayment(t *testing.T) {
 // next block. The validator sends it again after that block, not two block times later.
 func TestPaymentAboveAGapIsResent(t *testing.T) {
 	t.Parallel()
-	for refusals := 3; refusals <= 5; refusals++ {
+	for refusals := 3; refusals <= 8; refusals++ { // moves the gap through the lanes
 		t.Run(fmt.Sprint(refusals), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				c := startCounted(t, ctx)
