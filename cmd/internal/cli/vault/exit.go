@@ -49,5 +49,5 @@ func (v *vaultClient) printExit(e vault.Exit, asJSON bool) error {
 		return cli.Result(v.cmd, asJSON, doc, "exit requested: at or after %s, complete it by running allegro vault exit again; until then, validators certify no payments from the account", format.Time(e.ExitTime))
 	}
 	doc.Amount = new(e.Amount.Dec())
-	return cli.Result(v.cmd, asJSON, doc, "withdrew %s %s from the vault in transaction %s", netfile.FormatAmount(e.Amount, e.Asset.Decimals), e.Asset.Symbol, e.TxHash)
+	return cli.Result(v.cmd, asJSON, doc, "the exit is complete: %s %s have left the vault in transaction %s", netfile.FormatAmount(e.Amount, e.Asset.Decimals), e.Asset.Symbol, e.TxHash)
 }
