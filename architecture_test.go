@@ -66,7 +66,7 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 }
 
 // Imports point one way: the roles use p2p and tempo and not each other, and testnet and cmd compose the roles.
-func TestFoldersKnowOnlyThoseBelowThem(t *testing.T) {
+func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 	leaves := []string{"internal/storekey", "internal/wake"} // import nothing of the module
 	mayImport := map[string][]string{
 		"tempo/tx76":        {},

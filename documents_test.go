@@ -62,7 +62,7 @@ func TestManualCitesFilesThatExist(t *testing.T) {
 }
 
 // Every name in the glossary's last column exists in the sources.
-func TestGlossaryNamesWhatThereIs(t *testing.T) {
+func TestGlossaryNamesExistingIdentifiers(t *testing.T) {
 	glossary, err := os.ReadFile("docs/glossary.md")
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestConfigNamesWhatIsMissing(t *testing.T) {
+func TestConfigNamesMissingFields(t *testing.T) {
 	good := Config{
 		Rules: new(fastpay.Rules), Store: new(replica.Store), Chain: new(tempo.Chain), Follower: noFollower{},
 		Limits: DefaultLimits(), Retention: archive.DefaultRetention(), Now: time.Now, Jitter: func() float64 { return 0 },

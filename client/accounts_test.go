@@ -32,7 +32,7 @@ func (u unreported) AwaitAccount(ctx context.Context, _ common.Address) error {
 
 // An added account waits for its history, while the first account keeps paying. Payments that it signed elsewhere
 // earlier are tolerated, and later ones cause ErrRival.
-func TestAnAddedAccountPaysOnceItsPastIsKnown(t *testing.T) {
+func TestAddedAccountPaysOnceItsHistoryIsKnown(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
@@ -92,7 +92,7 @@ func TestAccountsHaveABound(t *testing.T) {
 }
 
 // The suggested command names the blocked account, even if it is not the first.
-func TestWhoFollowsTheRemedyPaysOn(t *testing.T) {
+func TestAccountPaysAgainAfterTheRemedy(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()

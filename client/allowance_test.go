@@ -53,7 +53,7 @@ func TestAllowanceHoldsForManyAtOnceAndOverACrash(t *testing.T) {
 	s.allow(22, 22)
 }
 
-func TestAllowanceCountsWhatMayMoveMoney(t *testing.T) {
+func TestAllowanceCountsPaymentsThatCanExecute(t *testing.T) {
 	s := newShop(t)
 	_, _, err := s.allowance.Pay(t.Context(), "a", s.w.order(1))
 	require.ErrorAs(t, err, new(*LimitError), "without a limit nothing is paid")
@@ -90,7 +90,7 @@ func TestAllowanceCountsItsRefundsOnce(t *testing.T) {
 }
 
 // An unrelated sync stores one charge together with its payment, and another one without it.
-func TestAllowanceCountsWhatTheDiskHas(t *testing.T) {
+func TestAllowanceCountsStoredPayments(t *testing.T) {
 	s := newShop(t)
 	s.allow(20, 20)
 	_, err := s.allowance.reserve(common.Hash{1}, new(s.w.order(3)))

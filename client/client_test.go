@@ -261,7 +261,7 @@ func TestJournaledPaymentsGoOnAfterARestart(t *testing.T) {
 }
 
 // After a permanent refusal the wallet signs no successor, reports until when, and then restarts the lane.
-func TestNothingStandsOnARefusedPayment(t *testing.T) {
+func TestNothingDependsOnARefusedPayment(t *testing.T) {
 	w := newWorld(t, 4)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
@@ -335,7 +335,7 @@ func TestOldUncertifiedPaymentsAreAskedFor(t *testing.T) {
 }
 
 // Funds reports the confirmed, incoming, outgoing and spendable amounts separately.
-func TestFundsTellWhatIsConditional(t *testing.T) {
+func TestFundsReportTheConditionalAmount(t *testing.T) {
 	w := newWorld(t, 4)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
@@ -358,7 +358,7 @@ func TestFundsTellWhatIsConditional(t *testing.T) {
 }
 
 // New rejects an incomplete configuration and names the missing field.
-func TestConfigNamesWhatIsMissing(t *testing.T) {
+func TestConfigNamesMissingFields(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()

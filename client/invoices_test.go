@@ -176,7 +176,7 @@ func TestAnInvoiceFromOpenToRefunded(t *testing.T) {
 	s.requireState("A", "refunded: 20 paid, 20 refunded, 0 open")
 }
 
-func TestRefundsAtOnceStayWithinWhatWasPaid(t *testing.T) {
+func TestConcurrentRefundsStayWithinThePaidAmount(t *testing.T) {
 	s := newShop(t)
 	s.addInvoice("A", 0)
 	s.receive(1, 10, "A")
@@ -193,7 +193,7 @@ func TestRefundsAtOnceStayWithinWhatWasPaid(t *testing.T) {
 	require.EqualValues(t, 3, s.sender.OnTheirWay())
 }
 
-func TestOnlyWhatIsFinalIsRefunded(t *testing.T) {
+func TestOnlyFinalPaymentsAreRefunded(t *testing.T) {
 	s := newShop(t)
 	s.addInvoice("A", 0)
 	s.receive(1, 4, "A")

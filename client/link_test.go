@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestALinkLeavesOutWhatItsNoteWasPaidBefore(t *testing.T) {
+func TestLinkExcludesEarlierPaymentsOfItsNote(t *testing.T) {
 	k := KeptRequest{Made: time.Unix(1000, 5)}
 	require.Contains(t, k.Link("https://pay.example"), "/#/request/400/")
 	k.paidBefore.SetOne()

@@ -32,7 +32,7 @@ func paidBefore(t *testing.T, c *Client, key string, o Order) fastpay.ID {
 }
 
 // A repeated key pays once: concurrently, sequentially and after a power failure.
-func TestWhoAsksTwicePaysOnce(t *testing.T) {
+func TestRepeatedCallPaysOnce(t *testing.T) {
 	w := newWorld(t, 1)
 	mem := vfs.NewCrashableMem()
 	c := startOn(t, w, mem)

@@ -64,7 +64,7 @@ func TestARequestIsKeptBeforeItIsShown(t *testing.T) {
 }
 
 // Two open requests cannot share a note, because a payment could then belong to either.
-func TestANoteIsOfOneOpenRequest(t *testing.T) {
+func TestNoteBelongsToOneOpenRequest(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
@@ -131,7 +131,7 @@ func (n fakeNotes) Paid(note common.Hash, _ common.Address) (uint256.Int, error)
 func (n fakeNotes) Still(f func() error) error { return f() }
 
 // The paid amount excludes payments for an earlier request with the same note that has expired or was removed.
-func TestARequestKnowsWhatWasPaidOfIt(t *testing.T) {
+func TestRequestTracksThePaidAmount(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()
@@ -223,7 +223,7 @@ func TestOrderOf(t *testing.T) {
 }
 
 // Records of an earlier version lack the amount that was paid before. It is computed from the stored orders.
-func TestRequestsOfAnEarlierVersionKnowWhatWasPaid(t *testing.T) {
+func TestRequestsOfAnEarlierVersionKeepThePaidAmount(t *testing.T) {
 	w := newWorld(t, 1)
 	store := w.store(vfs.NewMem())
 	defer func() { require.NoError(t, store.Close()) }()

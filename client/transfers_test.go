@@ -63,7 +63,7 @@ func (s *shop) readTo(final uint64) (amounts []uint64) {
 	return amounts
 }
 
-func TestAShopThatWasAwayForDaysGetsEachTransferOnce(t *testing.T) {
+func TestShopOfflineForDaysGetsEachTransferOnce(t *testing.T) {
 	s, node := newShop(t), new(transferNode)
 	node.pay(100, s.Address(), 99)
 	s.restartOn(node)

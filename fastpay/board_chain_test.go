@@ -476,7 +476,7 @@ func TestOldOutcomesOfForeignSlotsGo(t *testing.T) {
 	checkBoard(t, w.Board)
 }
 
-func TestChangesOfStageAreTold(t *testing.T) {
+func TestStageChangesAreReported(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10)
 	w := newWatcher(m)

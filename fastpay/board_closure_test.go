@@ -254,7 +254,7 @@ func TestAtHome(t *testing.T) {
 }
 
 // Lack lists exactly the missing evidence: with it the closure is complete.
-func TestLackIsWhatTheClosureNeeds(t *testing.T) {
+func TestLackListsTheMissingEvidence(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10)
 	w := newWatcher(m)

@@ -106,7 +106,7 @@ func TestQCThatOutlivesItsEpochIsWorthless(t *testing.T) {
 // allReached is the outlook of a peer that is connected to every validator.
 var allReached = Outlook{Reached: func(c *Committee) []bool { return slices.Repeat([]bool{true}, c.Len()) }}
 
-func TestQCDeadlineNamesWhatAVerifierCannotKnow(t *testing.T) {
+func TestQCDeadlineListsItsUnknowns(t *testing.T) {
 	n := withoutSuccessor(t)
 	first := n.pay(t, 0, 1, 1)
 	for name, c := range map[string]struct {

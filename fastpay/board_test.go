@@ -406,7 +406,7 @@ func TestEvidenceOfOthersIsKeptOncePerOffence(t *testing.T) {
 
 // Payers and dishonest validators can create any amount of evidence against themselves. That must not displace evidence
 // against another validator, regardless of who finds it.
-func TestNobodyCrowdsOutAMembersConviction(t *testing.T) {
+func TestValidatorConvictionsAreNotCrowdedOut(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(func(l *BoardLimits) { l.PayerEvidence, l.MemberEvidence = 2, 2 })
 	convicted := func() (payers int, members [4]int) {
@@ -672,7 +672,7 @@ func TestBoardStaysConsistentUnderLimits(t *testing.T) {
 
 // Sync.
 
-func TestSinceTellsEveryChangeOnceAndInOrder(t *testing.T) {
+func TestSinceReturnsEveryChangeOnceAndInOrder(t *testing.T) {
 	n := newNetwork4(t)
 	board := n.newBoard(nil)
 	ids, upTo := board.Since(0, 10)

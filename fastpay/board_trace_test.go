@@ -112,7 +112,7 @@ func TestTraceOfAFailedChild(t *testing.T) {
 }
 
 // A payer that signed two payments for one slot has split the votes. Neither is certified, and each blocks the other.
-func TestTraceStopsAtARival(t *testing.T) {
+func TestTraceStopsAtAConflictingPayment(t *testing.T) {
 	n := newNetwork4(t)
 	b := n.newBoard(nil)
 	x, y := n.pay(t, 0, 1, 5), n.pay(t, 0, 2, 5)

@@ -7,7 +7,7 @@ import (
 )
 
 // Any excerpt of a batch yields the same certificates as the whole batch.
-func TestExcerptProvesWhatItsBatchDoes(t *testing.T) {
+func TestExcerptProvesTheSameVotesAsItsBatch(t *testing.T) {
 	n := newNetwork4(t)
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, size := range []int{1, 2, 3, 7, 8, 33, MaxBatch - 1, MaxBatch} {

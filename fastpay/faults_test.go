@@ -4,7 +4,7 @@ import "testing"
 
 // A permanent refusal must stay correct, because the payer never asks that validator again. Here the validator's node
 // is one block behind.
-func TestMemberBehindRefusesForGood(t *testing.T) {
+func TestLaggingValidatorRefusesPermanently(t *testing.T) {
 	check := func(t *testing.T, s *scene, next *Tx) {
 		_, behind := s.me.decide(next)
 		s.me.pin(s.chain.head().Number)

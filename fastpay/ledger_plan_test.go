@@ -290,7 +290,7 @@ func TestPlanAfterAForeignTransaction(t *testing.T) {
 	s.accepts(s.pay(0, 1, 5, at(p.Seq, p.Prev)))
 }
 
-func TestPlanAsksForWhatTheSnapshotLacks(t *testing.T) {
+func TestPlanRequestsMissingSnapshotData(t *testing.T) {
 	s := newScene(t, 10, 20)
 	s.certified(s.pay(1, 0, 5))
 	_, err := s.me.ledger.Plan(s.chain.lane(0), s.me.snap, nil)

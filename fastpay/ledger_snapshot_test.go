@@ -10,7 +10,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-func TestAdvanceKeepsWhatNoLogChanges(t *testing.T) {
+func TestAdvanceKeepsAccountsWithoutLogs(t *testing.T) {
 	s := NewSnapshot(Block{Number: 7})
 	kept, touched := Lane{testChainID, usd, account(0)}, Lane{testChainID, usd, account(1)}
 	s.SetAccount(kept, Account{Balance: *uint256.NewInt(5)})
@@ -41,7 +41,7 @@ func TestAdvanceKeepsWhatNoLogChanges(t *testing.T) {
 	equal(t, "accounts of the earlier snapshot", s.Len(), 0)
 }
 
-func TestNeedErrorSaysWhatIsMissing(t *testing.T) {
+func TestNeedErrorNamesTheMissingData(t *testing.T) {
 	err := &NeedError{
 		Lanes:     []Lane{{testChainID, usd, account(0)}},
 		Transfers: []Transfer{{eur, account(1), account(2)}},
@@ -54,7 +54,7 @@ func TestNeedErrorSaysWhatIsMissing(t *testing.T) {
 }
 
 // Over any regular history, Follow keeps a snapshot equal to the chain without further reads.
-func TestFollowKnowsWhatTheChainSays(t *testing.T) {
+func TestFollowMatchesTheChain(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 50, 50, 50)
 	snap := m.snapshot(0)
@@ -92,7 +92,7 @@ func TestFollowKnowsWhatTheChainSays(t *testing.T) {
 }
 
 // A lane is dropped if a step does not cover its account, even if the step does not mention it.
-func TestFollowForgetsWhomNobodyToldOf(t *testing.T) {
+func TestFollowDropsLanesThatAStepDoesNotCover(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 50, 50)
 	snap := m.snapshot(0)

@@ -11,7 +11,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-func TestPromiseSaysWhatToPersist(t *testing.T) {
+func TestPromiseReturnsTheRecordToPersist(t *testing.T) {
 	s := newScene(t, 10, 10)
 	s.mine(5)
 	parent := s.certified(s.pay(1, 0, 3))
@@ -109,7 +109,7 @@ func TestForgetDropsOnlyUsedSlots(t *testing.T) {
 }
 
 // Rule 2: the committee and its epoch.
-func TestOnlyTheCommitteeInOfficeDecides(t *testing.T) {
+func TestOnlyTheActiveCommitteeDecides(t *testing.T) {
 	s := newScene(t, 10)
 	next := s.pay(0, 1, 5, func(e *Envelope) { e.CommitteeID = s.next.ID() })
 	s.refuses(next, WrongCommittee, "payment is for committee")
@@ -315,7 +315,7 @@ func TestSlotIsPromisedOnce(t *testing.T) {
 
 // Rule 5.
 
-func TestPrevAtTheNonceIsWhatTheChainHas(t *testing.T) {
+func TestPrevAtTheNonceMatchesTheChain(t *testing.T) {
 	s := newScene(t, 10)
 	s.refuses(s.pay(0, 1, 1, at(0, common.Hash{1})), Equivocation, "prev is")
 	s.refuses(s.pay(0, 1, 1, at(0, s.chain.lane(1).Genesis())), Equivocation, "prev is")
@@ -514,7 +514,7 @@ func TestExecutedPaymentsOfAnotherCommitteeCount(t *testing.T) {
 
 // NeedError.
 
-func TestDecideAsksForWhatTheSnapshotLacks(t *testing.T) {
+func TestDecideRequestsMissingSnapshotData(t *testing.T) {
 	s := newScene(t, 10, 10)
 	grand := s.pay(2, 1, 4)
 	parent := s.pay(1, 0, 14, citing(grand))

@@ -41,7 +41,7 @@ func TestQCFileRoundTrip(t *testing.T) {
 	}
 }
 
-func TestQCViewSaysWhatTheBytesSay(t *testing.T) {
+func TestQCViewMatchesTheBytes(t *testing.T) {
 	n := newNetwork(t, 2, 3, 1)
 	parent := id(4)
 	tx := n.pay(t, 0, 1, 50, noted(7), func(e *Envelope) { e.Seq, e.Restart, e.Parents = 9, 8, []ID{parent} })

@@ -110,7 +110,7 @@ func TestEvidenceOfOtherRefusals(t *testing.T) {
 }
 
 // A policy change causes new reads only for the accounts that it concerns.
-func TestPoliciesOfOthersStand(t *testing.T) {
+func TestPoliciesOfOtherAccountsAreUnchanged(t *testing.T) {
 	s := newScene(t, 10)
 	transfer := func(from, to int) Transfer { return Transfer{usd, account(from), account(to)} }
 	for name, tt := range map[string]struct {

@@ -70,7 +70,7 @@ func TestLaneOfFindsTheLaneOfANonceKey(t *testing.T) {
 	}
 }
 
-func TestRulesTellTheNetworkFile(t *testing.T) {
+func TestRulesMatchTheNetworkFile(t *testing.T) {
 	n := newNetwork4(t)
 	equal(t, "chain id", n.ChainID(), testChainID)
 	equal(t, "min_settle", n.MinSettle(), minSettle)

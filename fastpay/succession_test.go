@@ -306,7 +306,7 @@ func TestASlotWaitsForThePaymentOfAnotherCommittee(t *testing.T) {
 }
 
 // Validators sign for a successor from its start on. If later approvals counted, they could sign for two successors.
-func TestAChoiceIsFinalOnceItsOfficeHasBegun(t *testing.T) {
+func TestChoiceIsFinalOnceItsEpochHasBegun(t *testing.T) {
 	const start = 50_000
 	e, all := newElectorate(t), []int{0, 1, 2, 3}
 	first, second := e.propose(start, all), e.propose(10*start, all)

@@ -210,7 +210,7 @@ func TestVoidPositionsAreRefusedTwice(t *testing.T) {
 
 // 9a: with several lanes per account, each validator signs two of three payments, and all three get a quorum. With one
 // lane, all three compete for one slot.
-func TestOneLanePerAccountBoundsWhatIsCertified(t *testing.T) {
+func TestOneLanePerAccountBoundsTheCertifiedAmount(t *testing.T) {
 	play := func(x *trial, laneOf func(i int, tx *Tx) common.Hash) {
 		for i, members := range [][]int{{memberA, memberB}, {memberB, memberC}, {memberA, memberC}} {
 			tx := x.pay(1, 5, noted(byte(i)))

@@ -85,7 +85,7 @@ func TestCoverLeadsToAnUncitedCredit(t *testing.T) {
 	equal(t, "nothing lacks", p.Lack(tx.ID()).None(), true)
 }
 
-func TestCoverReadsABalanceAgainOnlyWhenItMayNotDo(t *testing.T) {
+func TestCoverRereadsABalanceOnlyWhenItMayBeTooLow(t *testing.T) {
 	for name, c := range map[string]struct {
 		balance, seconds uint64
 		exiting, again   bool
@@ -127,7 +127,7 @@ func TestCoverCountsNoPayout(t *testing.T) {
 }
 
 // The payer has 5 and a credit of 8, and spends 6 in a block that is not final. The credit counts exactly once.
-func TestCoverCountsWhatArrivedSinceTheReading(t *testing.T) {
+func TestCoverCountsCreditsSinceTheReading(t *testing.T) {
 	for amount, covered := range map[uint64]bool{7: true, 8: false} {
 		p := newPayee(t)
 		p.lags = true

@@ -3,7 +3,7 @@ package fastpay
 import "testing"
 
 // A payee deducts the fee of an executed payment from its payer's balance, even if it has never seen that payment.
-func TestCoverCountsTheFeeOfAnUnheardPayment(t *testing.T) {
+func TestCoverCountsTheFeeOfAnUnknownPayment(t *testing.T) {
 	for balance, enough := range map[uint64]bool{16: true, 15: false} {
 		n := newVaultNetwork(t).charging(t, feesOf(2, 0))
 		p := payee{Board: n.newBoard(nil), t: t, n: n}

@@ -138,7 +138,7 @@ func TestVaultRefusals(t *testing.T) {
 }
 
 // The contract executes a payment only with its own votes, so one without a QC blocks its successors.
-func TestVaultWantsAQuorumForEachPayment(t *testing.T) {
+func TestVaultRequiresAQuorumForEachPayment(t *testing.T) {
 	n := newVaultNetwork(t)
 	b := NewBoard(n.Rules, DefaultBoardLimits())
 	first := n.pay(t, 0, 1, 5, noMaxFee)

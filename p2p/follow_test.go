@@ -102,7 +102,7 @@ func TestFollow(t *testing.T) {
 }
 
 // Rejections go only to the payer.
-func TestRefusalsAreTold(t *testing.T) {
+func TestRefusalsAreReported(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v, w := s.startAll()[0], s.world
 		payer, payee := s.startWallet("payer", w.Account(1)), s.startWallet("payee", w.Account(2))

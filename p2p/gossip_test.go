@@ -118,7 +118,7 @@ func TestGossipVerdictOfSink(t *testing.T) {
 }
 
 // A node's own messages are published even if its sink would report them as known.
-func TestOwnMessagesAreNotJudged(t *testing.T) {
+func TestOwnMessagesAreNotValidated(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		all[0].rec.JudgeBy(func(p2p.PeerID, any) error { return fastpay.ErrKnown })

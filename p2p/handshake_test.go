@@ -14,7 +14,7 @@ import (
 
 const helloProtocol = "/allegro/hello/2"
 
-func TestHelloTellsWhoIsWho(t *testing.T) {
+func TestHelloIdentifiesPeers(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all := s.startAll()
 		client := s.start("c0", -1)

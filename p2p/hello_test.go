@@ -152,7 +152,7 @@ func FuzzHelloResponse(f *testing.F) {
 	})
 }
 
-func TestToldAddrs(t *testing.T) {
+func TestAnnouncedAddrs(t *testing.T) {
 	parse := func(s string) ma.Multiaddr { return must(ma.NewMultiaddr(s)) }
 	const certhash = "/certhash/uEiAsGPzpiPGQzSlVHRXrUCT5EkTV7YFrV4VZ3hpEKTd_zg"
 	offered := []string{

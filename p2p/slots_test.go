@@ -11,7 +11,7 @@ import (
 )
 
 // A node at its connection limit still accepts validators.
-func TestMembersHavePlaces(t *testing.T) {
+func TestValidatorsHaveConnectionSlots(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		few := func(c *p2p.Config) { c.Limits.SetConnections(6) }
 		first := s.start(validator(0), 0, few)

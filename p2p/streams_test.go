@@ -105,7 +105,7 @@ func TestSubmitItemByItem(t *testing.T) {
 	})
 }
 
-func TestSubmitToWhomDoesNotVote(t *testing.T) {
+func TestSubmitToANonVotingPeer(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		_, client := pair(s)
 		other := s.start("c1", -1, func(c *p2p.Config) { c.Peers = []string{client.host.Addr()} })

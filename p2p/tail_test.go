@@ -74,7 +74,7 @@ func TestTailOfGossip(t *testing.T) {
 }
 
 // Scores of connected peers appear ten seconds after the start. A node without peers has none.
-func TestScoresComeWhenTheirListSays(t *testing.T) {
+func TestScoresAppearAsTheHintDescribes(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
 		all, alone := s.startAll(), s.start("c0", -1, func(c *p2p.Config) { c.Members = nil })
 		if n := len(all[0].Scores()); n != 0 {

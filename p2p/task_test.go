@@ -8,7 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/task"
 )
 
-func TestCrew(t *testing.T) {
+func TestTaskGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c task.Group
 		leave, ok := c.Enter()

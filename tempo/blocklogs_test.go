@@ -17,7 +17,7 @@ import (
 
 // Outcomes from a block's logs equal those from receipts, for payments, reverts, batches, transfers without a memo, and
 // tokens that are not followed.
-func TestLogsTellWhatReceiptsTell(t *testing.T) {
+func TestLogsAgreeWithReceipts(t *testing.T) {
 	s := newScene(t, func(cfg *devchain.Config) {
 		for _, token := range devchain.Tokens() {
 			balances := make(map[common.Address]*uint256.Int)

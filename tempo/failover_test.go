@@ -99,7 +99,7 @@ const (
 
 // A backup replaces a primary node that does not respond. It serves blocks, reads and submissions without gaps or
 // duplicates, until the primary node recovers.
-func TestBackupTakesTheOwnNodesPlace(t *testing.T) {
+func TestBackupReplacesThePrimaryNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil)
 		settle()
@@ -280,7 +280,7 @@ func TestNoNodeAnswers(t *testing.T) {
 }
 
 // One hanging request among successful ones does not cause a switch.
-func TestWhenANodeIsReplaced(t *testing.T) {
+func TestNodeReplacement(t *testing.T) {
 	start := time.Unix(1_800_000_000, 0)
 	type note struct {
 		began, ended int // seconds

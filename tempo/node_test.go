@@ -9,7 +9,7 @@ import (
 )
 
 // The example URL and every scheme that the errors suggest are valid.
-func TestANodesURLIsWrittenAsItsErrorsSay(t *testing.T) {
+func TestNodeURLErrorRemediesWork(t *testing.T) {
 	_, err := newNode("127.0.0.1:8545", "")
 	require.ErrorContains(t, err, "use a URL like ")
 	_, example, _ := strings.Cut(err.Error(), "use a URL like ")

@@ -46,7 +46,7 @@ func TestCanTransferAsksThePayee(t *testing.T) {
 }
 
 // The follower reports a refused payment, and a log search returns the same outcome.
-func TestFollowerTellsOfRefusedPayments(t *testing.T) {
+func TestFollowerReportsRefusedPayments(t *testing.T) {
 	s := newScene(t, atT6)
 	s.send(s.payment(s.alice, s.bob, 1, 0, common.Hash{1}))
 	s.mine()

@@ -70,7 +70,7 @@ func (r *reader) apply(u Update) error {
 
 // After one read, the updates keep a lane correct at every later final block, for any node behaviour that respects
 // finality and while other accounts pay each other.
-func TestWhoReadsOnceIsToldTheRest(t *testing.T) {
+func TestUpdatesKeepALaneCorrectAfterOneRead(t *testing.T) {
 	for _, holds := range []func(tx76.Lane) bool{nil, func(tx76.Lane) bool { return false }} {
 		for seed := range suite.Seeds(8) {
 			t.Run(fmt.Sprint("payments held ", holds == nil, " seed ", seed), func(t *testing.T) {

@@ -88,7 +88,7 @@ func TestBulletinShowsThatTheQCsCameFirst(t *testing.T) {
 
 // The aggregator loses power at a random moment of the scene. After the restart it shows the same records with the same
 // times, and catches up from any peer.
-func TestAggregatorKeepsWhatItShowed(t *testing.T) {
+func TestAggregatorKeepsDisplayedPayments(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
 		v := startReady(t, ctx, seed, nil)

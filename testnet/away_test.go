@@ -13,7 +13,7 @@ import (
 )
 
 // A shop is paid while it is offline, and again as it starts. It accepts the payments in the order of their lane.
-func TestAShopThatWasAwayTakesALaneInItsOrder(t *testing.T) {
+func TestShopReadsAMissedLaneInOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 21, four)

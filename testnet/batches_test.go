@@ -155,7 +155,7 @@ func TestDisplacedBatchesRaiseTheTip(t *testing.T) {
 }
 
 // A payment with a short lifetime is refused while the backlog would outlast it, and one with a long lifetime is not.
-func TestBacklogRefusesWhatWouldExpire(t *testing.T) {
+func TestBacklogRefusesPaymentsThatWouldExpire(t *testing.T) {
 	t.Parallel()
 	var open atomic.Bool
 	inSettlementLab(t, netfile.VaultLane, func(cfg *testnet.Config) { cfg.Validators = 1; closeNodes(cfg, &open) }, func(l *settlementLab) {

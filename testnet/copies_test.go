@@ -12,7 +12,7 @@ import (
 )
 
 // A wallet whose store is older than its last payments does not reuse their slots.
-func TestARestoredWalletPaysOnFromWhatItSigned(t *testing.T) {
+func TestRestoredWalletContinuesAfterItsSignedPayments(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 18, nil)

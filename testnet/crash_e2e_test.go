@@ -259,7 +259,7 @@ func TestBrokenDiskStopsTheSigner(t *testing.T) {
 
 // The disks of a validator, a wallet and an aggregator fill up, so that their write-ahead logs cannot be flushed. Each
 // reports that without any payment, and commits to nothing more. With free space and a restart they continue.
-func TestFullDiskIsSaid(t *testing.T) {
+func TestFullDiskIsReported(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var full atomic.Bool

@@ -150,7 +150,7 @@ func TestOtherChainIsRefused(t *testing.T) {
 }
 
 // A shop reports a health condition when its application refuses all further messages.
-func TestGoneReceiverIsSaid(t *testing.T) {
+func TestGoneReceiverIsReported(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 12, func(cfg *testnet.Config) {

@@ -19,7 +19,7 @@ func crowd(cfg *testnet.Config) {
 
 // Many clients are paid, and no validator gossips payments to most of them. Each receives the votes after two half
 // round trips, and the payment itself after one more round trip.
-func TestACrowdIsToldAtOnce(t *testing.T) {
+func TestManyWalletsAreNotifiedAtOnce(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
@@ -47,7 +47,7 @@ func TestACrowdIsToldAtOnce(t *testing.T) {
 
 // A payee is killed repeatedly within seconds. Each time it grafts to validators whose backoff it has forgotten. It
 // must still receive the next QC as fast as the network allows.
-func TestAPayeeThatWasKilledIsStillTold(t *testing.T) {
+func TestKilledPayeeIsStillNotified(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 1, crowd)

@@ -110,7 +110,7 @@ func (v *virtual) forgeQC(t *testing.T, ctx context.Context, c *fastpay.Committe
 
 // Nora has replaced Dave. His old key then votes for a payment that names his committee and is valid for an hour, which the
 // contract never executes.
-func TestVaultPayeeTakesNothingOfARelievedCommittee(t *testing.T) {
+func TestVaultPayeeAcceptsNothingOfAReplacedCommittee(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startChanging(t, ctx, 82, 1)

@@ -8,7 +8,7 @@ import (
 )
 
 // A network cannot combine its own blocks or validators with an external chain or network.
-func TestWhatCannotGoTogether(t *testing.T) {
+func TestIncompatibleOptionsAreRefused(t *testing.T) {
 	t.Parallel()
 	for want, edit := range map[string]func(*testnet.Config){
 		"Join requires":   func(c *testnet.Config) { c.Join = testnet.NewFile(c.Lane, c.BlockTime) },

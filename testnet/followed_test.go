@@ -34,7 +34,7 @@ func awaitRemedy(t *testing.T, ctx context.Context, p *testnet.Peer, condition, 
 
 // After the last epoch has ended, the operators can still choose the next committee, as the error advises, and payments
 // resume.
-func TestAnEndedCommitteeIsFollowedAsItsErrorSays(t *testing.T) {
+func TestEndedCommitteeErrorRemedyWorks(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 71, func(cfg *testnet.Config) {
@@ -94,7 +94,7 @@ func TestMissingValidatorsAreBroughtBack(t *testing.T) {
 
 // A validator is connected but silent because its chain node has halted. The other peers advise checking it, and its
 // own health names the cause.
-func TestASilentValidatorKnowsWhy(t *testing.T) {
+func TestValidatorReportsWhyItDoesNotVote(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		power := newPowerSwitch(true)

@@ -98,7 +98,7 @@ func TestFundIsMadeOnce(t *testing.T) {
 }
 
 // Each obstacle to funding is reported with its cause.
-func TestFundTellsWhatIsMissing(t *testing.T) {
+func TestFundReportsTheShortfall(t *testing.T) {
 	t.Parallel()
 	_, poor := chainOf(t, func(c *devchain.Config) {
 		c.Alloc = map[common.Address]map[common.Address]*uint256.Int{testnet.Asset: {devchain.DevAccounts()[0]: uint256.NewInt(24)}}

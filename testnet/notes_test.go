@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAShopIsToldOfNotes(t *testing.T) {
+func TestShopReceivesNotes(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		accepted := make(chan []byte, 16)

@@ -88,7 +88,7 @@ func TestPaymentSurvivesItsPayersCrash(t *testing.T) {
 }
 
 // A wallet itself refuses payments that validators would refuse, with the same code, and sends nothing.
-func TestWalletRefusesWhatCannotBePaid(t *testing.T) {
+func TestWalletRefusesUnpayableOrders(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 17, nil)

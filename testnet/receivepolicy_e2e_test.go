@@ -60,7 +60,7 @@ func TestRefusedPaymentIsNotCertified(t *testing.T) {
 
 // A payee refuses a payment after it was certified, spends the money, and then claims it, which cannot be prevented.
 // All peers see who has the money: the payer must not pay again, and the next payee was not paid.
-func TestPayeeRefusesWhatItHasSpent(t *testing.T) {
+func TestPayeeRefusesSpendsAndClaimsAPayment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 38, withPolicies)

@@ -43,7 +43,7 @@ func TestSceneCanBePlayedAgain(t *testing.T) {
 
 // If the clients lack the money, the error lists their balances. If the money is spread over several clients, each
 // repays a part.
-func TestReplaySaysWhenMoneyIsShort(t *testing.T) {
+func TestReplayReportsAShortfall(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {

@@ -128,7 +128,7 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 }
 
 // The validators are connected and report no fault, but settle nothing.
-func TestPayeeSettlesAloneBesideIdleValidators(t *testing.T) {
+func TestPayeeSettlesAloneWhileValidatorsAreIdle(t *testing.T) {
 	forKinds(t, bothKinds, func(t *testing.T, ctx context.Context, kind func(*testnet.Config)) {
 		s := startShops(t, ctx, kind, nil)
 		defer s.close(t)

@@ -94,7 +94,7 @@ func TestForeignTransactionInTheLane(t *testing.T) {
 // After its payment was certified and the payee has spent it, a payer moves its money away with its own transaction.
 // Both payments revert: the first is CONFLICTED, and the dependent one is FAILED. Nothing that depends on them is
 // certified, the payee keeps its own balance, and an honest third payer continues.
-func TestForeignOutflowVoidsWhatItFunded(t *testing.T) {
+func TestForeignOutflowVoidsDependentPayments(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 35, attacked)

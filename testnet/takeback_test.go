@@ -18,7 +18,7 @@ func takingBack(cfg *testnet.Config) {
 
 // A payment without dependencies settles when Alice submits it, and the scene reports that. She has no money left in
 // this case.
-func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
+func TestTakeBackReportsTheVaultsResponse(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
@@ -36,7 +36,7 @@ func TestTakeBackTellsWhatTheVaultDid(t *testing.T) {
 
 // Alice's wallet recognizes the scene's conflicting payment as her own. It attributes any other unknown payment to
 // another signer.
-func TestTakeBackIsNoRival(t *testing.T) {
+func TestTakeBackIsNotASecondSigner(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 1, takingBack)

@@ -13,7 +13,7 @@ import (
 
 // One block contains Alice's exit request and a payment of a cent to her. Every peer that tracked her account sees the
 // pending exit.
-func TestVaultExitBesideAPayment(t *testing.T) {
+func TestVaultExitConcurrentWithAPayment(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 62, inVault)

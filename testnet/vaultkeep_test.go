@@ -18,7 +18,7 @@ var payeePolicies = map[string]acceptance.Policy{"no policy": nil, "at finalized
 
 // Carol loses power before a block includes Bob's payment to her, which Alice's payment funds. Her disk has both QCs
 // when she accepts the payment, or soon after the QC if she waits for a later stage.
-func TestVaultPayeeKeepsWhatItReliesOn(t *testing.T) {
+func TestVaultPayeeKeepsItsDependencies(t *testing.T) {
 	t.Parallel()
 	for name, policy := range payeePolicies {
 		t.Run(name, func(t *testing.T) {

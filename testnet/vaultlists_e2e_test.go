@@ -64,7 +64,7 @@ func TestVaultListsAreCosigned(t *testing.T) {
 
 // Alice sends Frank a different first payment than the other validators, and the dishonest Grace votes only for the
 // second payment. Bob then has a QC whose predecessor can never get one. The validators still settle both.
-func TestVaultSettlesWhatAQCStandsOn(t *testing.T) {
+func TestVaultSettlesTheDependenciesOfAQC(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 73, func(cfg *testnet.Config) { inVault(cfg); four(cfg) })

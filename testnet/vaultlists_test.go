@@ -54,7 +54,7 @@ func TestVaultMemberSignsNoOtherList(t *testing.T) {
 }
 
 // A payer who has reached the sponsoring limit gets no certificate, because no validator would settle it.
-func TestVaultCertifiesOnlyWhatIsSponsored(t *testing.T) {
+func TestVaultCertifiesOnlySponsoredPayments(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 74, func(cfg *testnet.Config) {
@@ -88,7 +88,7 @@ func (n revertingNode) View(ctx context.Context, contract common.Address, input 
 
 // One payment makes the call revert, and the vault would skip its successor. No sponsor pays for either, and they delay
 // no other payment.
-func TestVaultListsLeaveOutWhatFails(t *testing.T) {
+func TestVaultListsOmitFailingPayments(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		var accepts atomic.Bool

@@ -13,7 +13,7 @@ import (
 
 // Bob refuses all transfers to his ordinary account. That blocks no one: Alice's payments, including her payout to him,
 // are credited in the vault, and her later payments settle.
-func TestVaultPayeeWhoRefuses(t *testing.T) {
+func TestVaultPayeeThatRefuses(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 61, inVault)

@@ -118,7 +118,7 @@ func TestOwnVoteComesBackUnchanged(t *testing.T) {
 
 // After a halt, waiting and later requests are refused with the reason. A vote that was already signed is still
 // returned.
-func TestStopAnswersWhoWaits(t *testing.T) {
+func TestStopAnswersWaitingRequests(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	e := w.openEngine(v)
@@ -168,7 +168,7 @@ func TestFailingReadsAreRetried(t *testing.T) {
 }
 
 // If the node has pruned the lane's last transaction, the refusal is permanent and explains why.
-func TestPayerIsToldThatItsPastIsUnknown(t *testing.T) {
+func TestUnknownPayerHistoryIsReported(t *testing.T) {
 	w := newFixture(t)
 	e := w.openEngine(w.validator(w.store(vfs.NewMem())))
 	w.chain.err = fmt.Errorf("block 7: %w", tempo.ErrPruned)
@@ -234,7 +234,7 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 }
 
 // A permanent refusal is stored once with its payment. A temporary one is not stored.
-func TestRefusalsForGoodAreToldBySync(t *testing.T) {
+func TestPermanentRefusalsAreServedBySync(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	e := w.openEngine(v)
@@ -269,7 +269,7 @@ func TestRefusalsForGoodAreToldBySync(t *testing.T) {
 
 // The fetcher skips payments that have a vote or QC by now. For the others it requests the lowest missing slot and the
 // parents without a QC.
-func TestSearchesForWhatIsStillMissing(t *testing.T) {
+func TestSearchesForMissingPayments(t *testing.T) {
 	w := newFixture(t)
 	v := w.validator(w.store(vfs.NewMem()))
 	parent := w.tx(9, 0, "")

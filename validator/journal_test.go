@@ -191,7 +191,7 @@ func TestPoolIsBounded(t *testing.T) {
 }
 
 // New refuses an incomplete configuration, and the error names the field.
-func TestConfigNamesWhatIsMissing(t *testing.T) {
+func TestConfigNamesMissingFields(t *testing.T) {
 	w := newFixture(t)
 	good := w.config(w.store(vfs.NewMem()))
 	require.NoError(t, good.Validate())

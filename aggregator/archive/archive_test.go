@@ -69,7 +69,7 @@ func TestListsBeginAtAnyDate(t *testing.T) {
 }
 
 // A QC that formed after a block keeps that order, even if it was archived before the peer had read the block.
-func TestAQCBehindABlockIsShownBehindIt(t *testing.T) {
+func TestQCAfterABlockIsShownAfterIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.start()

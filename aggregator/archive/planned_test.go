@@ -30,7 +30,7 @@ func (r *run) plannedFor(key byte) *archive.Planned {
 }
 
 // A plan is on disk before Remember returns.
-func TestWhatWasPlannedForAKeySurvivesACrash(t *testing.T) {
+func TestPlanOfAKeySurvivesACrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.start()

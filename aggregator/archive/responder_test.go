@@ -13,7 +13,7 @@ import (
 )
 
 // Payments that the Board has evicted are still served by tx id, and by account in pages.
-func TestPastIsAnsweredFromTheArchive(t *testing.T) {
+func TestHistoryIsServedFromTheArchive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.start()

@@ -55,7 +55,7 @@ func TestRetentionDropsTheOldestFinal(t *testing.T) {
 }
 
 // The archive serves payments that the Board has evicted.
-func TestWhatTheBoardForgotIsStillShown(t *testing.T) {
+func TestEvictedPaymentsAreStillShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.limits.Settled = 1

@@ -12,7 +12,7 @@ import (
 )
 
 // Each malformed request succeeds once it is corrected as its error advises.
-func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
+func TestQueryErrorRemediesWork(t *testing.T) {
 	f := newFakes(t)
 	alice, bob := common.Address{1}, common.Address{2}
 	f.pay(alice, bob)
@@ -66,7 +66,7 @@ func TestWhoAsksAsTheErrorSaysIsAnswered(t *testing.T) {
 }
 
 // A refused host or origin is accepted once it is in the list that the hint names.
-func TestWhoIsListedAsTheHintSaysIsAnswered(t *testing.T) {
+func TestAllowListHintWorks(t *testing.T) {
 	const host, origin = "board.example", "https://wallet.example"
 	f := newFakes(t)
 	v := serveFakes(t, f)

@@ -100,7 +100,7 @@ func (r *reader) begin() string {
 func (r *reader) close() { _ = r.resp.Body.Close() }
 
 // Payments, blocks and peers are streamed as they change. Each event id has the run and a position.
-func TestEventsTellWhatChanges(t *testing.T) {
+func TestEventsReportChanges(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
 		r := v.stream("/api/v1/events", nil)
 		defer r.close()
@@ -191,7 +191,7 @@ func TestReadersChoose(t *testing.T) {
 }
 
 // A keep-alive with the current id is sent every 15 seconds, even if the filter excludes all events.
-func TestAQuietStreamSaysThatItIsAlive(t *testing.T) {
+func TestIdleStreamSendsKeepAlives(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
 		r := v.stream("/api/v1/events?types=peer", nil)
 		defer r.close()

@@ -39,7 +39,7 @@ func TestOnlyKnownHostsAreAnswered(t *testing.T) {
 }
 
 // Load balancers use HTTP/1.0 without a Host header, which no browser omits.
-func TestWhoSendsNoHostIsAnswered(t *testing.T) {
+func TestRequestWithoutAHostIsAnswered(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	for path, status := range map[string]int{"/healthz": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
 		conn, err := v.listener.Dial(t.Context(), "127.0.0.1:4000")
@@ -108,7 +108,7 @@ func TestAnOriginIsListedInAnySpelling(t *testing.T) {
 }
 
 // An allowed origin can also read refusals and Retry-After. Its preflight does not count as a request.
-func TestAPageReadsWhyItIsRefused(t *testing.T) {
+func TestRefusalIsReadableAcrossOrigins(t *testing.T) {
 	f := newFakes(t)
 	f.config.Origins = []string{"https://wallet.example.org"}
 	f.config.Limits.Requests, f.config.Limits.Burst = 1e-6, 1
@@ -128,7 +128,7 @@ func TestAPageReadsWhyItIsRefused(t *testing.T) {
 }
 
 // Every response has the headers that stop a browser from executing, framing or sniffing it.
-func TestAnswersCannotBeMadeMoreOf(t *testing.T) {
+func TestResponsesHaveSecurityHeaders(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	for _, path := range []string{"/version", "/nothing", "/api/v1/payments", "/openapi.yaml", "/metrics"} {
 		a := v.get(path)
@@ -204,7 +204,7 @@ func TestRefusalsDoNotWaitForTheBody(t *testing.T) {
 }
 
 // An unknown path and a wrong method have different JSON errors.
-func TestWhatTheAPIDoesNotHave(t *testing.T) {
+func TestUnknownRoutesAndMethods(t *testing.T) {
 	v := serveFakes(t, newFakes(t))
 	requireError(t, v.get("/api/v1/nothing"), http.StatusNotFound, httpapi.NotFound)
 	requireError(t, v.get("/api/v2/payments"), http.StatusNotFound, httpapi.NotFound)
@@ -251,7 +251,7 @@ func TestRequestsAreCounted(t *testing.T) {
 }
 
 // New fails if a field is missing, or if a host or origin could never match.
-func TestConfigNamesWhatIsMissing(t *testing.T) {
+func TestConfigNamesMissingFields(t *testing.T) {
 	for _, tc := range []struct {
 		want string
 		edit func(*httpapi.Config)
@@ -281,7 +281,7 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 }
 
 // A failed disk requires a restart. A late block or an unreachable validator is reported with its cause.
-func TestHealthAndReadinessSayWhy(t *testing.T) {
+func TestHealthAndReadinessGiveReasons(t *testing.T) {
 	f := newFakes(t)
 	v := serveFakes(t, f)
 	for _, at := range []string{"", "/api/v1"} {
@@ -308,7 +308,7 @@ func TestHealthAndReadinessSayWhy(t *testing.T) {
 }
 
 // A request to an unresponsive node times out with its own error.
-func TestANodeThatDoesNotAnswerIsNotWaitedForForEver(t *testing.T) {
+func TestUnresponsiveNodeTimesOut(t *testing.T) {
 	f := newFakes(t)
 	f.config.Limits.Request = 1 // times out at once
 	f.funds = func(ctx context.Context) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestHeadsTellWhenEarlierBlocksCame(t *testing.T) {
+func TestHeadsDateEarlierBlocks(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		chain := w.network.Peer("olivia").Replica
 		for changed := chain.Changed(); len(chain.BlocksAfter(1)) < 3; changed = chain.Changed() {

@@ -28,7 +28,7 @@ func (w *world) prepareOnce(key string, order map[string]any) answer {
 
 // A key returns the same payment after a crash of the payer or the aggregator, before or after submission. The response
 // shows whether it still has to be signed.
-func TestWhoCrashesPaysOnce(t *testing.T) {
+func TestCallRepeatedAfterACrashPaysOnce(t *testing.T) {
 	inNetwork(t, func(t *testing.T, ctx context.Context, w *world) {
 		order := w.order("alice", "bob", 10)
 		doc, env := w.prepared(w.prepareOnce(`"INV-7"`, order))
@@ -114,7 +114,7 @@ func (r remembering) PlanOnce(context.Context, string, common.Address, planner.O
 }
 
 // The response for a rejected payment states its expiry, at which its slot and key become free.
-func TestWhoWasRefusedLearnsUntilWhen(t *testing.T) {
+func TestRejectedPaymentStatesItsExpiry(t *testing.T) {
 	f := newFakes(t)
 	env := fastpay.Envelope{CommitteeID: f.config.Rules.Committees()[0].ID(), ValidBefore: 4_600}
 	f.payments = []document.Payment{{TxID: env.ID().Hex(), Stage: new("REJECTED")}}

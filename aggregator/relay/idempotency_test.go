@@ -48,7 +48,7 @@ func (w *world) planned(key string, i byte, amount uint64) Planned {
 }
 
 // A repeated key returns the earlier plan, submitted or not. Keys are separate for each payer.
-func TestAKeyStandsForOnePayment(t *testing.T) {
+func TestKeyIdentifiesOnePayment(t *testing.T) {
 	withKeys(t, func(t *testing.T, w *world) {
 		first := w.planned("INV-7", 1, 60)
 		require.NotNil(t, first.Funds)
@@ -106,7 +106,7 @@ func TestTheSameKeyAtTheSameTime(t *testing.T) {
 
 // A payment that was not signed in time, or can no longer execute, is planned again. Its key is then free for another
 // order too.
-func TestWhatCameToNothingIsPlannedAnew(t *testing.T) {
+func TestFailedPaymentIsPlannedAgain(t *testing.T) {
 	for name, end := range map[string]func(w *world, env fastpay.Envelope){
 		"never signed":              func(w *world, env fastpay.Envelope) { w.block(2, env.ValidBefore) },
 		"no time to settle is left": func(w *world, env fastpay.Envelope) { w.block(2, env.ValidBefore-60) },
@@ -151,7 +151,7 @@ func (w *world) execute(env fastpay.Envelope) {
 }
 
 // A payment that was submitted elsewhere and missed by this aggregator is not planned again.
-func TestWhatTheChainHasIsNotPaidAgain(t *testing.T) {
+func TestExecutedPaymentIsNotPaidAgain(t *testing.T) {
 	withKeys(t, func(t *testing.T, w *world) {
 		env := w.planned("INV-7", 1, 60).Envelope
 		w.execute(env)

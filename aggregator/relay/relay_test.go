@@ -208,7 +208,7 @@ func TestAQuorumIsEnough(t *testing.T) {
 }
 
 // Submit times out and returns the answers of the other validators.
-func TestSilentValidatorsAreNotWaitedForForEver(t *testing.T) {
+func TestSilentValidatorsTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.answer = func(ctx context.Context, signer int, tx *fastpay.Tx) (p2p.SubmitResult, error) {
@@ -227,7 +227,7 @@ func TestSilentValidatorsAreNotWaitedForForEver(t *testing.T) {
 }
 
 // Votes and permanent refusals are returned from memory. Only a temporary refusal causes a new request.
-func TestWhoHasAnsweredIsNotAskedAgain(t *testing.T) {
+func TestPeerThatAnsweredIsNotAskedAgain(t *testing.T) {
 	w := newWorld(t)
 	rejects := map[int]*fastpay.Reject{
 		1: {Code: fastpay.Equivocation, Text: "permanent"}, 2: {Code: fastpay.TemporaryUnavailable, Text: "temporary", Retryable: true},
@@ -286,7 +286,7 @@ func TestASlotIsPlannedOnce(t *testing.T) {
 }
 
 // The relay fetches incoming payments that gossip lost before it reports insufficient funds.
-func TestMoneyThatGossipLostIsAskedFor(t *testing.T) {
+func TestCreditThatGossipLostIsRequested(t *testing.T) {
 	w := newWorld(t)
 	_, payer := account(2)
 	_, from := account(1)
@@ -307,7 +307,7 @@ func TestMoneyThatGossipLostIsAskedFor(t *testing.T) {
 }
 
 // A payment that no validator would accept is refused before a wallet signs it.
-func TestOnlyWhatIsWorthSigningIsPlanned(t *testing.T) {
+func TestOnlyViablePaymentsArePlanned(t *testing.T) {
 	w := newWorld(t)
 	_, from := account(1)
 	_, _, err := w.Plan(t.Context(), from, planner.Order{To: from, Asset: asset, Amount: *uint256.NewInt(1), Parents: planner.Parents{Auto: true}})
@@ -318,7 +318,7 @@ func TestOnlyWhatIsWorthSigningIsPlanned(t *testing.T) {
 
 // A plan that is requested while another payment is being signed gets the next slot. A payment that is signed too late
 // is refused and never forwarded.
-func TestTwoWindowsStandOnEachOther(t *testing.T) {
+func TestTwoWindowsDependOnEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		first, _, err := w.plan(1, 10)

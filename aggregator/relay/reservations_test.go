@@ -10,7 +10,7 @@ import (
 )
 
 // When a holder never signs, the waiting callers get the slot one at a time.
-func TestWhoWaitsForASlotHasItAlone(t *testing.T) {
+func TestWaiterGetsASlotExclusively(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := reservations{now: time.Now, byLane: make(map[common.Hash]*reservation)}
 		lane, start := common.Hash{1}, time.Now()

@@ -46,7 +46,7 @@ func assets(t *testing.T) []string {
 	return paths
 }
 
-func TestTheIndexIsAskedForAnewAndItsAssetsAreKept(t *testing.T) {
+func TestIndexIsRevalidatedAndItsAssetsAreCached(t *testing.T) {
 	for _, path := range []string{"/", "/index.html"} {
 		r := ask(t, http.MethodGet, path)
 		require.Equal(t, http.StatusOK, r.StatusCode)
@@ -76,7 +76,7 @@ func TestTheSameBytesComeCompressed(t *testing.T) {
 	}
 }
 
-func TestThePageAsOneFileIsHandedOutAndLoadsNothing(t *testing.T) {
+func TestSingleFilePageIsServedAndLoadsNothing(t *testing.T) {
 	r := ask(t, http.MethodGet, "/carol.html")
 	require.Equal(t, http.StatusOK, r.StatusCode)
 	require.Equal(t, `attachment; filename="carol.html"`, r.Header.Get("Content-Disposition"))
@@ -87,7 +87,7 @@ func TestThePageAsOneFileIsHandedOutAndLoadsNothing(t *testing.T) {
 	require.Regexp(t, `content="default-src 'none'; script-src 'sha256-[^' ]+'; style-src 'sha256-[^' ]+';`, document)
 }
 
-func TestGzipIsSentOnlyToThoseWhoTakeIt(t *testing.T) {
+func TestGzipIsSentOnlyIfAccepted(t *testing.T) {
 	for accepted, want := range map[string]bool{
 		"": false, "gzip": true, "br": false, "br,gzip": true, "gzip;q=0": false, "gzip; q=0.0": false, "gzip;q=0.1": true, "gzip;q=x": false, "xgzip": false,
 	} {
@@ -110,7 +110,7 @@ func TestEveryAnswerIsUnderThePolicy(t *testing.T) {
 	require.NotContains(t, ContentSecurityPolicy, "unsafe")
 }
 
-func TestWhatIsNoFileOfThePageIsNotFound(t *testing.T) {
+func TestUnknownFilesAreNotFound(t *testing.T) {
 	for _, path := range []string{"/nothing", "/assets/", "/assets", "/../doc.go", "/dist/index.html", "/src/main.tsx", "/index.html/"} {
 		require.Equal(t, http.StatusNotFound, ask(t, http.MethodGet, path).StatusCode, path)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // Following the advice of each error leads to a valid policy.
-func TestAPolicyIsMendedAsItsErrorsSay(t *testing.T) {
+func TestPolicyErrorRemediesWork(t *testing.T) {
 	any, small := acceptance.Rule{At: fastpay.StageIncluded}, acceptance.Rule{UpTo: units(5), At: fastpay.StageCertified}
 	limited := acceptance.Rule{Asset: dollar, UpTo: units(5), At: fastpay.StageFinalized, Total: units(9)}
 	numbers := regexp.MustCompile(`rule (\d+)`)

@@ -98,7 +98,7 @@ func TestAFileIsReadAsEditorsSaveIt(t *testing.T) {
 	}
 }
 
-func TestFaultsOfAFileAreToldWithTheirLine(t *testing.T) {
+func TestFileErrorsIncludeTheLine(t *testing.T) {
 	line := "bob = \"" + one.Hex() + "\"\n"
 	for text, want := range map[string]string{
 		line + line:                        `line 2: "bob" is already defined in line 1`,
@@ -114,7 +114,7 @@ func TestFaultsOfAFileAreToldWithTheirLine(t *testing.T) {
 }
 
 // Encode's output can be parsed, and never has two confusable names.
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestWriteReadRoundTrip(t *testing.T) {
 	want := contacts.New(map[string]common.Address{"Zo\u00eb": one, "o'neil": two, `a "b" = #`: three, "alice": one})
 	data, err := want.Encode()
 	require.NoError(t, err)

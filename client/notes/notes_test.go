@@ -46,7 +46,7 @@ func TestNoteOutlivesRestartsOfBothWallets(t *testing.T) {
 	})
 }
 
-func TestOlderAndDeadPeersHoldUpNoNote(t *testing.T) {
+func TestOlderAndDeadPeersDoNotDelayNotes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.keeper(), w.keeper()
 		w.wallet(alice, unsupported, dead, a, b).pay("early", NoKey)

@@ -90,7 +90,7 @@ func TestEveryAccountIsPaid(t *testing.T) {
 }
 
 // A waiting payment has a reason and no message.
-func TestWhatWaitsSaysWhy(t *testing.T) {
+func TestWaitingOrdersHaveAReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		w.cfg.Policy = acceptance.Policy{{UpTo: uint256.NewInt(10), At: fastpay.StageCertified}, {At: fastpay.StageFinalized}}
@@ -147,7 +147,7 @@ func TestAPaymentThatFailedLongAgoIsNotAccepted(t *testing.T) {
 }
 
 // The parent failed on the chain, so the payment has no pending ancestors, but also no funds.
-func TestWhatStandsOnNothingIsNotAccepted(t *testing.T) {
+func TestUnfundedPaymentIsNotAccepted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		depth := 0
@@ -172,7 +172,7 @@ func TestWhatStandsOnNothingIsNotAccepted(t *testing.T) {
 
 // An included payment without a QC waits for its votes, which the receiver can verify. If they do not arrive, it waits
 // for finality.
-func TestWhatABlockHasWithoutAQC(t *testing.T) {
+func TestIncludedPaymentWithoutAQC(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		s := w.start(r)
@@ -253,7 +253,7 @@ func TestALimitHasRoomAgain(t *testing.T) {
 }
 
 // Every kind of failure produces one reversed message.
-func TestWhatComesToNothingIsReversed(t *testing.T) {
+func TestFailedPaymentIsReversed(t *testing.T) {
 	for stage, end := range map[fastpay.Stage]func(w *world, s *shop, tx *fastpay.Tx){
 		fastpay.StageFailed:     func(w *world, s *shop, tx *fastpay.Tx) { s.block(1, w.fails(tx, w.height+1)) },
 		fastpay.StageConflicted: func(w *world, s *shop, tx *fastpay.Tx) { s.block(1, w.foreign(tx, w.height+1)) },
@@ -354,7 +354,7 @@ func TestThePaymentOfAnOpenOrderIsBroughtBack(t *testing.T) {
 }
 
 // Evicted payments stop waiting. Otherwise payments without votes would fill the book.
-func TestWhatTheBoardLetsGoWaitsNoMore(t *testing.T) {
+func TestEvictedPaymentsStopWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.limits.Open = 2
@@ -371,7 +371,7 @@ func TestWhatTheBoardLetsGoWaitsNoMore(t *testing.T) {
 }
 
 // The first scan skips closed orders, so that a shop's history does not delay new payments.
-func TestWhatIsOverIsNotLookedAtAgain(t *testing.T) {
+func TestTerminalPaymentsAreNotScannedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.start(newReceiver())
@@ -501,7 +501,7 @@ func TestVerdicts(t *testing.T) {
 
 // Payments for an earlier request with the same note do not count toward the new one, and reversing them does not
 // reduce its total.
-func TestANoteThatIsUsedAgainBeginsAnew(t *testing.T) {
+func TestReusedNoteStartsANewRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.request("INV-1", 10, 0)
@@ -583,7 +583,7 @@ func TestOrdersArePagedToTheOldest(t *testing.T) {
 }
 
 // Payments in the same batch count toward each other's request totals.
-func TestPaymentsOfOneTurnKnowEachOther(t *testing.T) {
+func TestPaymentsOfOneBatchSeeEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.request("INV-1", 10, 0)

@@ -15,7 +15,7 @@ import (
 )
 
 // No message is lost after ErrGone. A redelivery or a restart resumes delivery.
-func TestGoneReceiverIsToldNothing(t *testing.T) {
+func TestGoneReceiverGetsNoMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		var attempts atomic.Int64

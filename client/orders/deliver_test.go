@@ -125,7 +125,7 @@ func TestNothingIsLostOrNewOverAnyCrash(t *testing.T) {
 }
 
 // A failed sync stops the book before it delivers the message.
-func TestNothingIsToldThatIsNotDurable(t *testing.T) {
+func TestNothingIsDeliveredBeforeItIsDurable(t *testing.T) {
 	w := newWorld(t) // no synctest bubble: Pebble leaks goroutines after a disk failure
 	w.now = func() time.Time { return time.Unix(genesis, 0) }
 	broken := false
@@ -190,7 +190,7 @@ func TestOnePayersMessagesKeepTheirOrder(t *testing.T) {
 
 // A payment that arrives before its predecessor does not overtake it, whether it waited for it or both are already on
 // the chain.
-func TestALaneIsToldInItsOrder(t *testing.T) {
+func TestLaneIsDeliveredInOrder(t *testing.T) {
 	want := func(first, second, third *fastpay.Tx) []string {
 		return []string{message(first, orders.KindAccepted), message(second, orders.KindAccepted), message(third, orders.KindAccepted)}
 	}
@@ -262,7 +262,7 @@ func TestALaneIsToldInItsOrder(t *testing.T) {
 
 // During an outage each payer's first message is tried once. Then single messages probe the receiver, and all others
 // follow when it is back.
-func TestAReceiverThatIsAwayIsNotFlooded(t *testing.T) {
+func TestUnreachableReceiverIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		var attempts atomic.Int64
@@ -341,7 +341,7 @@ func TestAttemptsAreSpread(t *testing.T) {
 }
 
 // Repeated failures of one payer's message do not count as an outage.
-func TestOneMessageThatIsNeverTakenHoldsUpNobodyElse(t *testing.T) {
+func TestOneUnacknowledgedMessageDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		poison := w.tx(0, 5, "")
@@ -365,7 +365,7 @@ func TestOneMessageThatIsNeverTakenHoldsUpNobodyElse(t *testing.T) {
 
 // Enough failing queues to look like an outage do not block other payers, and the successes of others do not shorten
 // their backoff.
-func TestMessagesThatAreNeverTakenHoldUpNobody(t *testing.T) {
+func TestUnacknowledgedMessagesDoNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		poison := make(map[fastpay.ID]bool)
@@ -447,7 +447,7 @@ func TestRedeliver(t *testing.T) {
 }
 
 // A book without a receiver queues no messages, but keeps them with the orders for Redeliver.
-func TestWhoIsNotToldYetCanBeLater(t *testing.T) {
+func TestReceiverCanBeAddedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		w.cfg.Told = false
@@ -468,7 +468,7 @@ func TestWhoIsNotToldYetCanBeLater(t *testing.T) {
 	})
 }
 
-func TestWhatWasTakenAsTheBookEndsIsNotToldAgain(t *testing.T) {
+func TestMessageAcknowledgedDuringShutdownIsNotRedelivered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		tx := w.tx(1, 5, "")

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPaidInFullIsToldOfTheOrderThatPaysTheRest(t *testing.T) {
+func TestPaidInFullIsSetOnTheOrderThatPaysTheRest(t *testing.T) {
 	for _, wanted := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			w, r := newWorld(t), newReceiver()

@@ -18,7 +18,7 @@ func (s *shop) redeliverAll(r orders.Redelivery) int {
 	return n
 }
 
-func TestAllThatWasMissedIsTold(t *testing.T) {
+func TestAllMissedPaymentsAreDelivered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, r := newWorld(t), newReceiver()
 		w.cfg.Told = false

@@ -85,7 +85,7 @@ func TestAPaymentAndItsTransferAreOneOrder(t *testing.T) {
 	}
 }
 
-func TestATransferWithTheIDOfAnotherPaymentIsAnOrderBesideIt(t *testing.T) {
+func TestTransferWithTheIDOfAnotherPaymentIsASeparateOrder(t *testing.T) {
 	for name, change := range map[string]func(*orders.Received){
 		"another payer":  func(r *orders.Received) { r.Payer = common.Address{9} },
 		"another amount": func(r *orders.Received) { r.Amount = uint256.NewInt(1) },
@@ -112,7 +112,7 @@ func TestATransferWithTheIDOfAnotherPaymentIsAnOrderBesideIt(t *testing.T) {
 	}
 }
 
-func TestAReceiverThatWantsAQCStillHearsOfPayments(t *testing.T) {
+func TestReceiverThatRequiresAQCStillReceivesPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, till := newWorld(t), newReceiver()
 		till.setRefuse(func(_ fastpay.ID, m orders.Message) error {

@@ -8,7 +8,7 @@ import (
 )
 
 // Following the advice of each error fixes the request, possibly in two steps.
-func TestARequestIsMendedAsItsErrorSays(t *testing.T) {
+func TestRequestErrorRemedyWorks(t *testing.T) {
 	const (
 		id   = "/p2p/12D3KooWJffCHfWKZJVSutW2VdijqWM3UqQzHBhwQwa6HT6NiApL"
 		good = "allegro:0x3C44CdDdB6a900fa2b585dd299e03d12FA4293BC?network=b5401bc1cfdfdd88e2d0369af87eef70a1bd46c10abf74f4b7a61fde5f88ef15" +

@@ -33,7 +33,7 @@ func TestVaultReservePaysForAnExit(t *testing.T) {
 	}
 }
 
-func TestVaultExitSaysWhatACentLacks(t *testing.T) {
+func TestVaultExitReportsTheFeeShortfall(t *testing.T) {
 	l, pass := labOnAnvil(t, devchain.MaxBaseFee)
 	require.ErrorContains(t, l.exitWith(MinExitReserve, pass), "the fee can be up to 0.0143")
 }

@@ -27,7 +27,7 @@ func TestVaultSettleSplitsBySizeAndCommittee(t *testing.T) {
 	})
 }
 
-func TestVaultSettleTellsWhatTheChainDid(t *testing.T) {
+func TestVaultSettleReportsTheOutcome(t *testing.T) {
 	inBothLabs(t, func(l *lab) {
 		to := common.Address{1}
 		conflicting := l.pay(0, richKey, to, 2)
@@ -41,7 +41,7 @@ func TestVaultSettleTellsWhatTheChainDid(t *testing.T) {
 }
 
 // A payment that was executed before its parent leaves the next one in need of that parent.
-func TestVaultSettleFindsWhatAnExecutedPaymentCites(t *testing.T) {
+func TestVaultSettleFindsTheParentsOfAnExecutedPayment(t *testing.T) {
 	inLab(t, contract.V2, func(l *lab) {
 		key := crypto.ToECDSAUnsafe(crypto.Keccak256([]byte("bob")))
 		bob := crypto.PubkeyToAddress(key.PublicKey)
@@ -119,7 +119,7 @@ func TestVaultSettleAfterALateBlock(t *testing.T) {
 	})
 }
 
-func TestVaultSettleShrinksToWhatTheAccountAffords(t *testing.T) {
+func TestVaultSettleShrinksToAnAffordableBatch(t *testing.T) {
 	inLab(t, contract.V2, func(l *lab) {
 		const balance = 100_000 // a full batch could cost three times as much
 		results, transactions := l.settle(l.newcomer(balance), l.payroll(12))

@@ -14,7 +14,7 @@ import (
 )
 
 // A child that the command leaves running is not killed and does not affect the acknowledgement.
-func TestCommandMayLeaveSomethingBehind(t *testing.T) {
+func TestCommandMayLeaveABackgroundProcess(t *testing.T) {
 	c, dir := script(t, "echo $$ >session; "+spawnChild+"exit 0")
 	require.NoError(t, unix.Mkfifo(filepath.Join(dir, "alive"), 0o600))
 	ended := make(chan error, 1)

@@ -81,7 +81,7 @@ func alive(t *testing.T, dir string) *os.File {
 	return f
 }
 
-func TestCommandIsKilledWithWhatItStarted(t *testing.T) {
+func TestCommandIsKilledWithItsChildren(t *testing.T) {
 	c, dir := script(t, spawnChild+"wait")
 	require.NoError(t, unix.Mkfifo(filepath.Join(dir, "alive"), 0o600))
 	ctx, cancel := context.WithCancel(t.Context())

@@ -74,7 +74,7 @@ func verifierOf(t *testing.T, secrets ...Secret) *Verifier {
 	return v
 }
 
-func TestReceiverReadsWhatThePeerHasSigned(t *testing.T) {
+func TestReceiverVerifiesThePeersMessage(t *testing.T) {
 	w := newWorld(t, "home")
 	for _, kind := range []orders.Kind{orders.KindAccepted, orders.KindPaidInFull, orders.KindReversed, orders.KindFinal} {
 		qc := w.qc(shop, 50)
@@ -149,7 +149,7 @@ func TestEveryFlippedBitOfAMessageIsRefused(t *testing.T) {
 }
 
 // A recorded request can be replayed only for five minutes, and only for the same message.
-func TestMessageIsOfNow(t *testing.T) {
+func TestReplayIsLimitedToFiveMinutes(t *testing.T) {
 	id, m := messageOf(t, newWorld(t, "home").qc(shop, 50), orders.KindAccepted)
 	for off, good := range map[time.Duration]bool{
 		0: true, -Tolerance: true, Tolerance: true, -Tolerance - time.Second: false, Tolerance + time.Second: false, -24 * time.Hour: false,

@@ -35,7 +35,7 @@ func answering(t *testing.T, f http.HandlerFunc) *httptest.Server {
 
 var accepted = orders.Message{Kind: orders.KindAccepted, Body: []byte(`{"a":1}`), At: now}
 
-func TestMessageIsPostedAsTheStandardSays(t *testing.T) {
+func TestMessageFollowsStandardWebhooks(t *testing.T) {
 	type request struct {
 		method, path string
 		header       http.Header
@@ -93,7 +93,7 @@ func TestOnlyA2xxAcknowledges(t *testing.T) {
 	}
 }
 
-func TestAnswerSaysWhenToComeAgain(t *testing.T) {
+func TestResponseStatesWhenToRetry(t *testing.T) {
 	for text, after := range map[string]time.Duration{
 		"":                                0,
 		"soon":                            0,
@@ -140,7 +140,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 }
 
 // Only the start of an endless response is read.
-func TestAnswerWithoutEndIsLeft(t *testing.T) {
+func TestEndlessResponseIsAbandoned(t *testing.T) {
 	for status, says := range map[int]string{http.StatusOK: "", http.StatusTeapot: "the receiver answered 418"} {
 		stopped := make(chan struct{})
 		server := answering(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -177,7 +177,7 @@ func (s stalled) Read([]byte) (int, error) {
 
 func (stalled) Close() error { return nil }
 
-func TestSlowReceiverIsLeft(t *testing.T) {
+func TestSlowReceiverTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent := newWebhook(t, "https://shop.example", transportFunc(func(r *http.Request) (*http.Response, error) {
 			<-r.Context().Done()

@@ -62,7 +62,7 @@ func claimant(who common.Address) func(*document.WhyStep) {
 }
 
 // The advice warns against paying again if that could pay twice.
-func TestNobodyPaysAgainWhatSomebodyCanClaim(t *testing.T) {
+func TestClaimablePaymentIsNotPaidAgain(t *testing.T) {
 	payee, other := common.Address{0xb0}, common.Address{0xc0}
 	for who, next := range map[common.Address]string{
 		payee: "Do not pay again: " + payee.Hex() + " can still claim the money",

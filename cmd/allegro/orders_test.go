@@ -9,7 +9,7 @@ import (
 )
 
 // An undelivered message is shown with the reason, including a missing receiver.
-func TestDeliveryIsTold(t *testing.T) {
+func TestDeliveryIsReported(t *testing.T) {
 	const delivered, undelivered, noReceiver = "delivered at 2030-", "not delivered", "not delivered: config.toml has neither"
 	failed := api.OrderMessage{Attempts: "3", Problem: new("refused")}
 	for _, tt := range []struct {

@@ -12,7 +12,7 @@ import (
 )
 
 // tx show prints all the evidence for a stage: the block, the transactions and the parent payment.
-func TestShowTellsTheEvidence(t *testing.T) {
+func TestShowPrintsTheEvidence(t *testing.T) {
 	block := func(cause fastpay.Cause) document.StageEvidence {
 		return document.StageEvidence{Cause: string(cause), Block: "7", BlockHash: "0xb10c", BlockTime: "1900000000"}
 	}

@@ -82,7 +82,7 @@ func TestQCVerifyUnlisted(t *testing.T) {
 	}
 }
 
-func TestQCVerifyStatesTheDeadlineAndWhatItCannotKnow(t *testing.T) {
+func TestQCVerifyStatesTheDeadlineAndItsUnknowns(t *testing.T) {
 	s := newScene(t)
 	verify := func(change func(*fastpay.Envelope), args ...string) []string {
 		e := s.tx.Envelope()

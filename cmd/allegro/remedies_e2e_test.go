@@ -14,7 +14,7 @@ import (
 )
 
 // The error about a wrong or missing account leads to the right one, whether an argument or the configuration names it.
-func TestWhoNamesAWrongAccountFindsTheRightOne(t *testing.T) {
+func TestWrongAccountErrorRemedyWorks(t *testing.T) {
 	h, out := newHome(t, p2p.RoleClient), filepath.Join(t.TempDir(), "key.json")
 	const other = "0x099D0D53D3614b679fa6F66A3188846A999dAd7E"
 	listed := func(advice string) string {

@@ -43,7 +43,7 @@ func done(t *testing.T, args ...string) string {
 }
 
 // The error for a non-empty directory does not suggest init, which would refuse it too.
-func TestWhoNamesAWrongFolderFindsAHome(t *testing.T) {
+func TestWrongFolderErrorRemedyWorks(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "notes"), nil, 0o600))
 	r := command(t, nil, "id", "--home", folder)
@@ -55,7 +55,7 @@ func TestWhoNamesAWrongFolderFindsAHome(t *testing.T) {
 }
 
 // The error about a missing flag suggests only values that are valid for the home.
-func TestWhoForgetsAFlagAddsTheOneThatIsAskedFor(t *testing.T) {
+func TestMissingFlagErrorRemediesWork(t *testing.T) {
 	h, out := newHome(t, p2p.RoleClient), filepath.Join(t.TempDir(), "p2p.key")
 	export := []string{"key", "export", "--home", h.Dir(), "--kind", "p2p"}
 	kind := refused(t, `requires a kind of key, got "": add (.*)`, "key", "new", "--home", h.Dir())
@@ -84,7 +84,7 @@ func TestWhoForgetsAFlagAddsTheOneThatIsAskedFor(t *testing.T) {
 }
 
 // The errors of committee new lead from a bare name to a valid network.
-func TestACommitteeIsMadeAsItsErrorsSay(t *testing.T) {
+func TestCommitteeNewErrorRemediesWork(t *testing.T) {
 	folder := t.TempDir()
 	id, network := filepath.Join(folder, "dave.json"), filepath.Join(folder, "network.toml")
 	made := func(more ...string) []string {
@@ -124,7 +124,7 @@ func TestACommitteeIsMadeAsItsErrorsSay(t *testing.T) {
 }
 
 // The errors of devchain name the flags that fix them.
-func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
+func TestDevchainErrorRemediesWork(t *testing.T) {
 	key := "0x" + strings.Repeat("11", 32)
 	refused(t, "omit it, or add --fork t3", "devchain", "--validator", key)
 	refused(t, "use --fork t12, t6, t4 or t3", "devchain", "--fork", "t9")
@@ -140,7 +140,7 @@ func TestADevchainStartsAsItsErrorsSay(t *testing.T) {
 }
 
 // The errors about a balance in --alloc or --fund show the correct form.
-func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
+func TestBalanceErrorRemedyWorks(t *testing.T) {
 	token := tempo.PathUSD.Hex()
 	for _, tt := range []struct{ wrong, wantErr, right string }{
 		{`{"` + token + `": {"` + aliceText + `": 15}}`, `write its units like "10500000"`, `{"` + token + `": {"` + aliceText + `": "10500000"}}`},
@@ -158,7 +158,7 @@ func TestABalanceIsWrittenAsItsErrorSays(t *testing.T) {
 }
 
 // The guess for a mistyped command or flag, and the suggested help page, both exist.
-func TestWhoMistypesACommandFindsIt(t *testing.T) {
+func TestMistypedCommandGetsASuggestion(t *testing.T) {
 	meant := refused(t, `did you mean (\w+)\?`, "verson")
 	done(t, meant)
 	help := refused(t, "hint: allegro (.*) lists the flags", "version", "--colour")
@@ -172,7 +172,7 @@ func TestWhoMistypesACommandFindsIt(t *testing.T) {
 }
 
 // The example addresses and filters in the errors of metrics are valid.
-func TestAMetricsPageIsNamedAsTheErrorsSay(t *testing.T) {
+func TestMetricsURLErrorRemediesWork(t *testing.T) {
 	for _, wrong := range []string{"nowhere", "ftp://127.0.0.1:9460"} {
 		_, err := vitals.ParseURL(wrong)
 		require.ErrorContains(t, err, " like ")
@@ -192,7 +192,7 @@ func TestAMetricsPageIsNamedAsTheErrorsSay(t *testing.T) {
 }
 
 // Suggested commands quote paths for a shell. On macOS the default home contains a space.
-func TestACommandForAFolderWithASpaceIsOneForAShell(t *testing.T) {
+func TestSuggestedCommandQuotesAFolderWithASpace(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "Application Support")
 	advice := refused(t, "hint: allegro (init .*) creates one", "id", "--home", dir)
 	run := func(line string) {
@@ -219,7 +219,7 @@ func TestANoteThatStartsWithADashIsTypedAsItIsShown(t *testing.T) {
 }
 
 // config set reports the faults that remain after each change.
-func TestAConfigurationIsMendedKeyByKey(t *testing.T) {
+func TestConfigurationIsFixedKeyByKey(t *testing.T) {
 	h := newHome(t, p2p.RoleAggregator)
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("[node]\nrole = 'aggregator'\n[chain]\nrpc = 'node'\n[log]\nlevel = 'loud'\n"), 0o600))
 	output := done(t, "config", "set", "chain.rpc", "http://127.0.0.1:8545", "--home", h.Dir())
@@ -228,7 +228,7 @@ func TestAConfigurationIsMendedKeyByKey(t *testing.T) {
 }
 
 // After following the errors of profile, only the running peer is missing.
-func TestAProfileIsAskedForAsItsErrorsSay(t *testing.T) {
+func TestProfileErrorRemediesWork(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	profile := func(more ...string) []string {
 		return append([]string{"profile", "--home", h.Dir(), "--out", filepath.Join(t.TempDir(), "profile")}, more...)
@@ -244,7 +244,7 @@ func TestAProfileIsAskedForAsItsErrorsSay(t *testing.T) {
 }
 
 // The notes and errors of list commands suggest working commands and flags.
-func TestAnEmptyListIsFilledAsItsNotesSay(t *testing.T) {
+func TestEmptyListHintsWork(t *testing.T) {
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(p2p.RoleClient))
 	require.NoError(t, err)
 	require.NoError(t, h.SavePassword("secret"))
@@ -272,7 +272,7 @@ func TestAnEmptyListIsFilledAsItsNotesSay(t *testing.T) {
 }
 
 // After following the errors of committee propose, only the running validator is missing.
-func TestTheNextCommitteeIsProposedAsItsErrorsSay(t *testing.T) {
+func TestCommitteeProposeErrorRemediesWork(t *testing.T) {
 	h, folder := newHome(t, p2p.RoleValidator), t.TempDir()
 	id := filepath.Join(folder, "dave.json")
 	require.NoError(t, os.WriteFile(id, []byte(command(t, nil, "id", "-o", "json", "--home", h.Dir()).stdout), 0o600))
@@ -306,7 +306,7 @@ func TestTheNextCommitteeIsProposedAsItsErrorsSay(t *testing.T) {
 }
 
 // key rotate refuses a key without a seat, and explains how to replace it instead.
-func TestAVoteKeyWithoutASeatIsReplacedAsItsErrorSays(t *testing.T) {
+func TestVoteKeyWithoutASeatErrorRemedyWorks(t *testing.T) {
 	h, other := newHome(t, p2p.RoleValidator), newHome(t, p2p.RoleValidator)
 	id := write(t, "edgar.json", []byte(command(t, nil, "id", "-o", "json", "--home", other.Dir()).stdout))
 	done(t, "committee", "new", "--network", h.NetworkPath(), "--create", "ours", "--add", id)

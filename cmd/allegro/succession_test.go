@@ -62,7 +62,7 @@ func TestCommitteeChangesWhilePeoplePay(t *testing.T) {
 }
 
 // A proposal that replaces an already chosen one keeps its changes.
-func TestAProposalKeepsWhatWasChosen(t *testing.T) {
+func TestProposalKeepsTheChosenSettings(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, func(s *processes.Spec) { s.MaxLife, s.Clients = 30*time.Second, s.Clients[:1] })
 	l.up()

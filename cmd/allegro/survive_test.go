@@ -186,7 +186,7 @@ func (l *lab) requireBalances(want map[string]string) {
 
 // A client is killed after it has journaled a payment that no validator has received. After a restart it sends the same
 // bytes.
-func TestClientKilledBeforeAnybodySawItsPayment(t *testing.T) {
+func TestClientKilledBeforeSendingItsPayment(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
 	l.up()
@@ -319,7 +319,7 @@ func TestAggregatorJoinsLate(t *testing.T) {
 
 // An aggregator is killed after it has shown payments. After a restart it shows the same times and heights, and catches
 // up on the payments that it missed.
-func TestAggregatorKilledShowsWhatItShowed(t *testing.T) {
+func TestAggregatorKilledKeepsDisplayedPayments(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, func(s *processes.Spec) { s.Aggregators = 1 })
 	l.up()
@@ -629,7 +629,7 @@ func (l *lab) signalled(name string, signals int) error {
 
 // Concurrent commands in a home without a running peer share the temporary peer that one of them starts. None of them
 // fails when that peer stops.
-func TestCommandsAtOnceInAHomeAtRest(t *testing.T) {
+func TestConcurrentCommandsInAStoppedHome(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
 	l.up()

@@ -61,7 +61,7 @@ func TestTableOfHTTPCodesIsTheAPIs(t *testing.T) {
 }
 
 // The TypeScript wallet retries exactly the codes that are retryable.
-func TestTypeScriptKnowsWhatIsRetryable(t *testing.T) {
+func TestTypeScriptHasTheRetryableCodes(t *testing.T) {
 	var want, has []string
 	for _, code := range fastpay.Codes() {
 		if fastpay.Classify(code).Retryable {

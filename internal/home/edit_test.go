@@ -37,7 +37,7 @@ at = 'included' # never less
 `
 
 // An edit changes the value and preserves the rest of the file.
-func TestSetKeepsWhatPeopleWrote(t *testing.T) {
+func TestSetKeepsManualEdits(t *testing.T) {
 	for _, c := range []struct{ name, file, key, value, old, new string }{
 		{"a value", editedConfig, "log.level", "info", `'warn' # 'info'`, `'info' # 'info'`},
 		{"a value in another table", editedConfig, "node.name", "alice", `name = "dave"`, `name = 'alice'`},

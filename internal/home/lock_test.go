@@ -116,7 +116,7 @@ func TestLockOfAnotherProcess(t *testing.T) {
 }
 
 // Concurrent calls to Holder neither see each other as holders nor prevent a process from locking.
-func TestLookingIsNotHolding(t *testing.T) {
+func TestInspectingALockDoesNotHoldIt(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	if holder, held, err := h.Holder(); held || err != nil {
 		t.Fatalf("a new home is held by %+v, %v", holder, err)

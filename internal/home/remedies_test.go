@@ -11,7 +11,7 @@ import (
 )
 
 // The value that an error suggests is accepted.
-func TestAKeyTakesWhatItsErrorAsksFor(t *testing.T) {
+func TestKeyAcceptsTheValueThatItsErrorSuggests(t *testing.T) {
 	homes := map[p2p.Role]*Home{p2p.RoleValidator: newHome(t, p2p.RoleValidator), p2p.RoleClient: newHome(t, p2p.RoleClient), p2p.RoleAggregator: newHome(t, p2p.RoleAggregator)}
 	const id = "/p2p/12D3KooWBHvsSSKHeragACma3HUodK5FcPUpXccLu2vHooNsDf9k"
 	for _, tt := range []struct {
@@ -68,7 +68,7 @@ func TestAKeyTakesWhatItsErrorAsksFor(t *testing.T) {
 }
 
 // A file with several errors can be fixed one key at a time.
-func TestFaultsAreMendedOneByOne(t *testing.T) {
+func TestFaultsAreFixedOneByOne(t *testing.T) {
 	h := newHome(t, p2p.RoleClient)
 	require.NoError(t, os.WriteFile(h.ConfigPath(), []byte("[node]\nrole = 'client'\n[chain]\nrpc = 'node'\n[log]\nlevel = 'loud'\nformat = 'xml'\n"), 0o600))
 	_, err := h.Set("log.format", "yaml")
@@ -95,7 +95,7 @@ func TestOneOfTwoDeliveriesIsChosen(t *testing.T) {
 }
 
 // Following the advice in an error about a file makes the file usable.
-func TestAFileIsTakenOnceItIsAsItsErrorSays(t *testing.T) {
+func TestFileIsAcceptedAfterItsErrorRemedy(t *testing.T) {
 	h := newHome(t, p2p.RoleValidator)
 	require.NoError(t, os.WriteFile(h.PasswordPath(), []byte("\nsecret"), 0o644))
 	read := func() error { _, _, err := h.Password(); return err }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWhatIsMadeIsPrivate(t *testing.T) {
+func TestCreatedFilesArePrivate(t *testing.T) {
 	top := t.TempDir()
 	dir := filepath.Join(top, "above", "below")
 	require.NoError(t, MkdirAll(dir))

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func TestWhomAListLetsIn(t *testing.T) {
+func TestAllowListMatching(t *testing.T) {
 	self, err := User()
 	require.NoError(t, err)
 	const other = "S-1-5-21-1-2-3-1234"

@@ -158,7 +158,7 @@ func (w *world) after(moment time.Duration) []string {
 
 // Gossip gets one second. Then each validator that has not voted receives the payment every second, unless it has
 // rejected it permanently. A validator that connects receives it immediately.
-func TestAPaymentIsHandedOutUntilAQuorumHasVoted(t *testing.T) {
+func TestPaymentIsResentUntilAQuorumHasVoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.run()

@@ -9,7 +9,7 @@ import (
 )
 
 // The error lists each kind once, although two committees have topics during a committee change.
-func TestATopicIsNamedAsTheErrorSays(t *testing.T) {
+func TestTopicErrorRemedyWorks(t *testing.T) {
 	joined := document.Topics{Topics: []document.Topic{
 		{Name: "1/tx", Kind: "tx"}, {Name: "1/head", Kind: "head"}, {Name: "2/tx", Kind: "tx"}, {Name: "2/head", Kind: "head"},
 	}}

@@ -25,7 +25,7 @@ func verify(t *testing.T, all map[string]findingCase) {
 }
 
 // The allowed age of the latest block depends on the network's block time.
-func TestChainIsJudged(t *testing.T) {
+func TestChainIsChecked(t *testing.T) {
 	head := func(age, blockTime time.Duration) Finding {
 		return Head("node:8545", Block{Number: 50}, age, blockTime)
 	}
@@ -58,7 +58,7 @@ func TestChainIsJudged(t *testing.T) {
 }
 
 // If the block time differs from the network file, the finding gives both values.
-func TestBlockTimeIsJudged(t *testing.T) {
+func TestBlockTimeIsChecked(t *testing.T) {
 	// of returns blocks whose intervals repeat the given ones, in seconds.
 	of := func(blocks int, distances ...uint64) (out []Block) {
 		b := Block{Number: 100, Time: 1_900_000_000}
@@ -95,7 +95,7 @@ func TestBlockTimeIsJudged(t *testing.T) {
 	require.Contains(t, check(of(BlocksOfPace, 7), second).Remedy, "chain.block_time_seconds = 7 ")
 }
 
-func TestTermIsJudged(t *testing.T) {
+func TestEpochIsChecked(t *testing.T) {
 	start := time.Unix(1_900_000_000, 0).UTC()
 	const day = 24 * time.Hour
 	at := func(passed, length, next time.Duration) Finding {
@@ -118,7 +118,7 @@ func TestTermIsJudged(t *testing.T) {
 	})
 }
 
-func TestCommitteeIsJudged(t *testing.T) {
+func TestCommitteeIsChecked(t *testing.T) {
 	// Each letter is a validator: o is this peer, r is reachable, a abstains, b has an unfunded sponsor, x is
 	// unreachable, and c is being dialed.
 	of := func(members string) (all []Member) {
@@ -157,7 +157,7 @@ func TestCommitteeIsJudged(t *testing.T) {
 }
 
 // A shortage begins below a threshold and ends a tenth above it.
-func TestSupplyIsJudged(t *testing.T) {
+func TestSupplyIsChecked(t *testing.T) {
 	sponsor := func(held, fee uint64, was Severity) Finding {
 		return Sponsor("0x01", uint256.NewInt(held), uint256.NewInt(fee), was)
 	}

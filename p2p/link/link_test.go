@@ -66,7 +66,7 @@ func TestNothingIsFasterThanTheDistance(t *testing.T) {
 }
 
 // A wire keeps only TCP, and disables browsers.
-func TestWireKeepsWhatADistanceCanHave(t *testing.T) {
+func TestWireKeepsOnlyTCP(t *testing.T) {
 	cfg := p2p.Config{Listen: []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}, Browser: true}
 	new(link.Wire).Configure(&cfg)
 	require.Equal(t, []string{"/ip4/127.0.0.1/tcp/0"}, cfg.Listen)

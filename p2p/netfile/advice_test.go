@@ -9,7 +9,7 @@ import (
 )
 
 // Following an error's advice makes the file valid.
-func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
+func TestFileErrorRemedyWorks(t *testing.T) {
 	dave := func(f *File) *Member { return &f.Committees[1].Members[0] }
 	for _, tt := range []struct {
 		message      string
@@ -44,7 +44,7 @@ func TestAFileIsMendedAsItsErrorSays(t *testing.T) {
 }
 
 // Following an error's advice makes the line parse.
-func TestALineIsMendedAsItsErrorSays(t *testing.T) {
+func TestLineErrorRemedyWorks(t *testing.T) {
 	data, err := os.ReadFile(golden)
 	require.NoError(t, err)
 	for _, tt := range []struct{ right, wrong, message, fixed string }{

@@ -69,7 +69,7 @@ func TestParseAmount(t *testing.T) {
 }
 
 // Both readings of an ambiguous amount can be written as its error suggests.
-func TestADoubtfulAmountIsWrittenAsItsErrorSays(t *testing.T) {
+func TestAmbiguousAmountErrorRemedyWorks(t *testing.T) {
 	_, err := ParseAmount("12,345", 6)
 	if err == nil {
 		t.Fatal("12,345 was read")

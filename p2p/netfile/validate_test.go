@@ -108,7 +108,7 @@ func TestValidate(t *testing.T) {
 }
 
 // After a limit is set to the value that its error suggests, no error asks for another value.
-func TestLimitsTakeWhatTheirErrorsAskFor(t *testing.T) {
+func TestLimitsAcceptTheValuesThatTheirErrorsSuggest(t *testing.T) {
 	asked := regexp.MustCompile(`limits\.(\w+) is .*\b(\d+)`)
 	for _, limits := range []Limits{{}, {MinSettleSeconds: 600}, {MinSettleSeconds: 600, DefaultLifeSeconds: 605, MaxLifeSeconds: 604}, {MinSettleSeconds: 30, MaxLifeSeconds: 1 << 40}} {
 		f := sample()

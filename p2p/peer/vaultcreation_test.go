@@ -210,7 +210,7 @@ func TestVaultCreatedByALaterCallIsRefused(t *testing.T) {
 	d.requireBoth(c, peer.ErrWrongVault)
 }
 
-func TestVaultWhoseExitTakesForEverIsRefused(t *testing.T) {
+func TestVaultWithAnExcessiveExitDelayIsRefused(t *testing.T) {
 	for _, delay := range []uint64{vaultMaxLife - 1, vault.MaxDelay + 1, math.MaxUint32} {
 		d := newDeployment(t)
 		d.requireBoth(d.create(vault.V1, delay), peer.ErrWrongVault)

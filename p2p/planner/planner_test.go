@@ -148,7 +148,7 @@ func TestPinsArePutTogether(t *testing.T) {
 
 // Decide applies the validators' rules, including the token's policy, to a signed payment. A recorded promise counts
 // for the next plan.
-func TestADecisionIsForeseen(t *testing.T) {
+func TestDecisionIsPredicted(t *testing.T) {
 	w := newWorld(t)
 	turn := w.pinAndTake(t, 1, 1_000)
 	defer func() { turn.Release() }()

@@ -30,7 +30,7 @@ func counting(r *replica.Replica, names *atomic.Int64) func(context.Context, p2p
 
 // A restarted wallet lists only the payments that it has missed. It lists all if its accounts have changed or its peer
 // has restarted.
-func TestAWalletThatComesBackIsNamedWhatItMissed(t *testing.T) {
+func TestReturningWalletReceivesTheIDsOfMissedPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		disk := vfs.NewMem()
@@ -65,7 +65,7 @@ func TestAWalletThatComesBackIsNamedWhatItMissed(t *testing.T) {
 }
 
 // A wallet advances its cursor while it receives updates, so a later catch-up lists few payments.
-func TestAWalletKeepsUpWithWhoTellsIt(t *testing.T) {
+func TestWalletKeepsUpWithItsSubscriptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		source, r := w.replica(nil), w.replica(nil)
@@ -88,7 +88,7 @@ func TestAWalletKeepsUpWithWhoTellsIt(t *testing.T) {
 }
 
 // A rate-limited request is retried. Otherwise a wallet with very many accounts could never catch up.
-func TestWhoAsksTooOftenAsksAgain(t *testing.T) {
+func TestRateLimitedCallerRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		source, r := w.replica(nil), w.replica(nil)
@@ -111,7 +111,7 @@ func TestWhoAsksTooOftenAsksAgain(t *testing.T) {
 }
 
 // A validator fetches only a wallet's open payments, not its whole history.
-func TestAValidatorAsksAWalletForWhatIsOpen(t *testing.T) {
+func TestValidatorRequestsAWalletsOpenPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		wallet := w.replica(nil)
@@ -133,7 +133,7 @@ func TestAValidatorAsksAWalletForWhatIsOpen(t *testing.T) {
 }
 
 // When a wallet adds an account, it lists only that account's payments, and can wait for that catch-up.
-func TestAFurtherAccountIsAskedForAlone(t *testing.T) {
+func TestAdditionalAccountIsRequestedAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		txs := w.txs(10)

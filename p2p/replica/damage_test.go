@@ -74,7 +74,7 @@ func TestDamagedLogIsNotTakenForATornOne(t *testing.T) {
 
 // Even without the sync marker, damage that is followed by whole blocks is distinguished from a torn write. This holds
 // from the first run on, for a new store and for one from the first release.
-func TestLogSaysHowFarItWasSynced(t *testing.T) {
+func TestLogRecordsItsSyncedOffset(t *testing.T) {
 	first := openFormat1(t)
 	for name, fs := range map[string]*vfs.MemFS{"/new": vfs.NewMem(), first.folder("dave"): first.disks["dave"]} {
 		t.Run(name, func(t *testing.T) {

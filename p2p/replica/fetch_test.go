@@ -61,7 +61,7 @@ func TestCatchUpTakesEverything(t *testing.T) {
 // One validator rejoins repeatedly and sends endless pages, as do many other peers, and one never responds. An honest
 // validator that joins last is still caught up with immediately. Each endless peer gets one request at a time, and none
 // delays shutdown.
-func TestEndlessPeerStopsNobody(t *testing.T) {
+func TestEndlessPeerDoesNotBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		source, r := w.replica(nil), w.replica(nil)
@@ -195,7 +195,7 @@ func TestVotersAreAskedFirst(t *testing.T) {
 
 // A validator votes for nonexistent payments and does not respond. Payments that others vote for still arrive
 // immediately, and those that it voted for first arrive after the hedge delay.
-func TestASilentVoterHoldsUpNobody(t *testing.T) {
+func TestSilentVoterDoesNotBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		source := w.replica(nil)
@@ -444,7 +444,7 @@ func TestRefusalsCountFromMembersOnly(t *testing.T) {
 }
 
 // Peers compare digests periodically and fetch the differing buckets, whether payments or votes were lost.
-func TestRepairFindsWhatDiffers(t *testing.T) {
+func TestRepairFindsDifferences(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		source, r := w.replica(nil), w.replica(nil)

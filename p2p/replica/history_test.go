@@ -128,7 +128,7 @@ func summaries(records []replica.Record) (out []any) {
 
 // A wallet's list keeps its order (newest first) and its times after a restart, and after a power cut that follows the
 // last commit.
-func TestAWalletsListIsWhatItWas(t *testing.T) {
+func TestWalletPaymentListIsUnchanged(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			a := newWallet(newWorld(t), fastpay.DefaultBoardLimits())
@@ -171,7 +171,7 @@ func TestAWalletsListIsWhatItWas(t *testing.T) {
 
 // Evicted payments stay in a wallet's list with their proofs, across restarts. Payments without a quorum are free to
 // create, and are dropped.
-func TestAWalletKeepsWhatTheBoardLetsGo(t *testing.T) {
+func TestWalletKeepsEvictedPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limits := fastpay.DefaultBoardLimits()
 		limits.Settled, limits.Open = 2, 2
@@ -260,7 +260,7 @@ func TestPaymentsWithoutTimesAreWhereTheyWereMade(t *testing.T) {
 }
 
 // A wallet's own payment is in its history as soon as it is durable, without an additional disk sync.
-func TestThePastIsWrittenWithThePayment(t *testing.T) {
+func TestHistoryIsWrittenWithThePayment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newWallet(newWorld(t), fastpay.DefaultBoardLimits())
 		tx := a.made(1, 0)
@@ -278,7 +278,7 @@ func TestThePastIsWrittenWithThePayment(t *testing.T) {
 }
 
 // A peer without a history lists its Board, latest change first.
-func TestOthersListWhatTheyHold(t *testing.T) {
+func TestOtherPeersListTheirPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		a := &wallet{w: w, Replica: w.replica(nil)}
@@ -296,7 +296,7 @@ func TestOthersListWhatTheyHold(t *testing.T) {
 
 // A QC that forms while a block's effects are still being read counts as later than that block. Its lead is measured to
 // the next block, and it has none if its payment was in the earlier block.
-func TestAQCBehindABlockCountsToTheNextOne(t *testing.T) {
+func TestQCAfterABlockCountsToTheNextOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &wallet{w: newWorld(t)}
 		a.Replica = a.w.replica(nil)
@@ -335,7 +335,7 @@ func TestAQCBehindABlockCountsToTheNextOne(t *testing.T) {
 
 // A reconnected wallet is behind until it has caught up with one full peer. Other wallets do not count, and it does not
 // wait for a peer whose catch-up has failed.
-func TestWhoWasAwayIsBehind(t *testing.T) {
+func TestReturningPeerIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, n := newWorld(t), newFakeNet()
 		r := w.replica(nil)

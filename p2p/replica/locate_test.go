@@ -12,7 +12,7 @@ import (
 )
 
 // Locate queries all connected peers and reports which had the payment. An unresponsive peer does not delay the others.
-func TestLocateTellsWhoWasAsked(t *testing.T) {
+func TestLocateReportsTheQueriedPeers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		tx := w.tx(0, 0, "")

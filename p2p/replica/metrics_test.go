@@ -108,7 +108,7 @@ func TestLeadIsNotPositiveWithoutALead(t *testing.T) {
 }
 
 // The depth counts exactly the certified but unexecuted payments that a payment depends on, directly or indirectly.
-func TestDepthCountsWhatWaitsForABlock(t *testing.T) {
+func TestDepthCountsPendingPayments(t *testing.T) {
 	m := measure(t)
 	passOn := func(payer int, parents ...fastpay.ID) *fastpay.Tx { // pays the next payer
 		env := m.tx(payer, 0, "", parents...).Envelope()

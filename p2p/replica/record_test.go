@@ -9,7 +9,7 @@ import (
 )
 
 // If CameToNothing is true a request may be paid again, so no money may have moved or be able to.
-func TestWhatCameToNothing(t *testing.T) {
+func TestCameToNothingMeansNoMoneyCanMove(t *testing.T) {
 	for _, stage := range []fastpay.Stage{
 		fastpay.StageUnknown, fastpay.StageAccepted, fastpay.StageCertified, fastpay.StageIncluded, fastpay.StageFinalized, fastpay.StageRejected,
 	} {

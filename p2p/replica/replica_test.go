@@ -165,7 +165,7 @@ func TestEveryChangeWakesWaiters(t *testing.T) {
 }
 
 // OnEvidence is called once for a proof that the Replica assembles, and not for one that it receives.
-func TestOwnProofsAreTold(t *testing.T) {
+func TestOwnEvidenceIsPublished(t *testing.T) {
 	w := newWorld(t)
 	var published []*fastpay.Evidence
 	r := w.replica(func(cfg *replica.Config) {
@@ -252,7 +252,7 @@ func TestTimelineIsOfThisPeer(t *testing.T) {
 }
 
 // A reorganization removes a payment's inclusion from its timeline until the payment is included again.
-func TestTimelineTakesBackWhatABlockTookBack(t *testing.T) {
+func TestTimelineFollowsAReorganisation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.replica(nil)

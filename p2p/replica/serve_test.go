@@ -214,7 +214,7 @@ func TestAnswersFitIntoAMessage(t *testing.T) {
 }
 
 // Equal Boards have equal digests. An additional QC changes only its bucket.
-func TestDigestsTellDifferences(t *testing.T) {
+func TestDigestsRevealDifferences(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.replica(nil), w.replica(nil)
 	txs := w.txs(5)

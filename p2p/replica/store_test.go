@@ -74,7 +74,7 @@ func summarize(r *replica.Replica, txs []*fastpay.Tx) (s summary) {
 }
 
 // A stricter network file must not prevent a peer from starting.
-func TestStoreSkipsWhatNoLongerVerifies(t *testing.T) {
+func TestStoreSkipsRecordsThatNoLongerVerify(t *testing.T) {
 	w := newWorld(t)
 	fs := vfs.NewMem()
 	store := w.store(fs)
@@ -130,7 +130,7 @@ func TestSyncedCommitKeepsEverythingBeforeIt(t *testing.T) {
 }
 
 // An empty synced commit still waits until earlier writes are on disk.
-func TestSyncWithoutChangesKeepsWhatCameBefore(t *testing.T) {
+func TestSyncWithoutChangesKeepsEarlierWrites(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	w := newWorld(t)
 	store := w.store(fs)
@@ -167,7 +167,7 @@ func (d *brokenDisk) String() string { return "broken" }
 
 // However the disk fails, every concurrent writer gets ErrStoreFailed, none hangs, and the process survives. All later
 // reads and writes fail.
-func TestBrokenDiskFailsTheStoreForGood(t *testing.T) {
+func TestBrokenDiskFailsTheStorePermanently(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		kinds []errorfs.OpKind

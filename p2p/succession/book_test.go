@@ -76,7 +76,7 @@ func (f *testNetwork) poll(to, from *succession.Book, member int) {
 }
 
 // A peer that was offline for long learns the successions from any peer, and the next choice from the validators.
-func TestAPeerThatWasAwayFollows(t *testing.T) {
+func TestOfflinePeerFollowsAfterItReturns(t *testing.T) {
 	f := newTestNetwork(t)
 	member, wallet := f.peer(), f.peer()
 	for start := uint64(100); start < 400; start += 100 {
@@ -103,7 +103,7 @@ func TestAPeerThatWasAwayFollows(t *testing.T) {
 
 // A wallet trusts the validators' reports of the chosen proposal once they cannot all be dishonest. A validator that
 // has read the choice from the chain ignores the reports.
-func TestWhoIsBelievedAboutTheNextCommittee(t *testing.T) {
+func TestTrustedSourcesOfTheNextCommittee(t *testing.T) {
 	f := newTestNetwork(t)
 	wallet := f.peer()
 	ends := func(b *succession.Book) uint64 {
@@ -126,7 +126,7 @@ func TestWhoIsBelievedAboutTheNextCommittee(t *testing.T) {
 }
 
 // The book keeps one proposal per validator, plus all approved proposals.
-func TestNobodyFloodsPeersWithProposals(t *testing.T) {
+func TestProposalFloodIsBounded(t *testing.T) {
 	f := newTestNetwork(t)
 	b := f.peer()
 	kept := f.propose(b, 100)

@@ -73,7 +73,7 @@ func TestRevertBurnsTheNonce(t *testing.T) {
 }
 
 // A payment whose money was moved away by any other transaction reverts, and its outcome identifies that transaction.
-func TestRevertNamesWhatMovedTheMoney(t *testing.T) {
+func TestRevertNamesTheOutflow(t *testing.T) {
 	everywhere(t, func(t *testing.T, c *chain) {
 		for i, nonceKey := range []*uint256.Int{uint256.NewInt(77), uint256.NewInt(0)} {
 			away := draft(0, transfer(c.carol, dollars(7)))

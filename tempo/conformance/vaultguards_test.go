@@ -132,7 +132,7 @@ func TestVaultProofs(t *testing.T) {
 }
 
 // The submitter cannot keep a payout inside the vault by providing too little gas.
-func TestVaultPayoutWantsGas(t *testing.T) {
+func TestVaultPayoutRequiresGas(t *testing.T) {
 	inVaults(t, func(t *testing.T, s *vaultFixture) {
 		payout := s.settleCall(s.order(s.alice, s.bob, 0, dollars(4), func(e *fastpay.Envelope) { e.Payout = true }))
 		tx := s.draft(s.carol, payout)

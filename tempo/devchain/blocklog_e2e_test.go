@@ -34,7 +34,7 @@ func TestTornBlockIsCutOff(t *testing.T) {
 }
 
 // A crash before the header record is complete has published nothing, so a new chain may start in the directory.
-func TestTornHeaderBeginsAnew(t *testing.T) {
+func TestTornHeaderStartsANewLog(t *testing.T) {
 	log := threePayments(t)
 	for size := range records(t, log)[1] {
 		c := start(t, storedIn(dirWithLog(t, log[:size])), withBaseFee(5))

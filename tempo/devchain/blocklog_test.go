@@ -174,7 +174,7 @@ func TestFolderInUse(t *testing.T) {
 
 // A block that cannot be written is not published, and no further block is produced. The next start determines the
 // log's content.
-func TestUnwritableBlockIsNotSpokenOf(t *testing.T) {
+func TestUnwritableBlockIsNotServed(t *testing.T) {
 	c := start(t, storedIn(t.TempDir()))
 	c.mine()
 	if err := c.BreakLog(); err != nil {

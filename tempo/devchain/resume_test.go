@@ -144,7 +144,7 @@ func TestChainGoesOn(t *testing.T) {
 }
 
 // Every published block is on disk: a copy of the files of a running chain, as after a power failure, has all of them.
-func TestBlocksAreKeptBeforeTheyAreSpokenOf(t *testing.T) {
+func TestBlocksAreStoredBeforeTheyAreServed(t *testing.T) {
 	dir := t.TempDir()
 	c := start(t, storedIn(dir))
 	heads := make(chan *types.Header, 1)
@@ -194,7 +194,7 @@ func TestOtherChainIsRefused(t *testing.T) {
 }
 
 // Fields that do not affect blocks may change, and unset fields take their stored values.
-func TestWhatMayChange(t *testing.T) {
+func TestAllowedConfigChanges(t *testing.T) {
 	dir := t.TempDir()
 	c := start(t, storedIn(dir), func(cfg *devchain.Config) { cfg.GenesisTime = genesisTime.Add(time.Nanosecond) })
 	for range 5 {

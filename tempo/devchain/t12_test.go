@@ -142,7 +142,7 @@ func TestReplacement(t *testing.T) {
 
 // A full pool evicts the lowest-priced transaction. If that is the new one, the response says so, and it can be
 // resubmitted later.
-func TestFullPoolKeepsWhatOffersMost(t *testing.T) {
+func TestFullPoolKeepsTheHighestBids(t *testing.T) {
 	c := start(t, today, withPoolLimit(2))
 	on := func(key, tip uint64) *tx76.Transaction {
 		tx := offering(draft(0, pay(c.bob, usd(1))), tip)

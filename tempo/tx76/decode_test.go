@@ -249,7 +249,7 @@ func TestRoundTripOfRareFields(t *testing.T) {
 
 // The sender's hash leaves the fee token and the sponsor to be chosen later;
 // the sponsor's commits to the token and the sender.
-func TestWhatTheHashesCommitTo(t *testing.T) {
+func TestHashCommitments(t *testing.T) {
 	tx, v := named(t, "fee-payer-signed-with-token")
 	other := *tx
 	other.FeeToken, other.SponsorSignature = nil, nil

@@ -34,7 +34,7 @@ func TestResult(t *testing.T) {
 	require.Equal(t, 1, out.Curve[20])
 }
 
-func TestWhatCannotBeMeasured(t *testing.T) {
+func TestUnmeasurableConfigurationsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Config){
 		"0 validators":         func(c *Config) { c.Validators = 0 },
 		"0 clients":            func(c *Config) { c.Clients = 0 },

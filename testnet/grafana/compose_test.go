@@ -32,7 +32,7 @@ func readCompose(t *testing.T) (c compose) {
 }
 
 // Every path in the containers' settings is mounted, including the testnet's file of Prometheus targets.
-func TestComposeMountsWhatIsThere(t *testing.T) {
+func TestComposeMountsExistingFiles(t *testing.T) {
 	c := readCompose(t)
 	mounted := make(map[string]string) // container path to host directory
 	for name, s := range c.Services {

@@ -15,7 +15,7 @@ import (
 )
 
 // The generated files are current, and the directory has no others.
-func TestTheFilesAreWhatIsDeclared(t *testing.T) {
+func TestGeneratedFilesAreCurrent(t *testing.T) {
 	var declared []string
 	for _, d := range grafana.Dashboards() {
 		want, err := d.Encode()

@@ -220,7 +220,7 @@ func rules(t *testing.T, path string) (all []rule) {
 // Every expression in the rules, alerts and dashboards parses. The metrics and labels that it, its legend and its
 // annotations use exist in a peer or a recording rule. The test uses VictoriaMetrics' more permissive parser, because
 // Prometheus's own would pull in three cloud SDKs.
-func TestEveryExpressionNamesWhatPeersHave(t *testing.T) {
+func TestEveryExpressionUsesExistingMetrics(t *testing.T) {
 	known := registered(t)
 	check := func(where, expr string, legends ...string) labels {
 		t.Helper()

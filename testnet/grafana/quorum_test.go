@@ -28,7 +28,7 @@ func panelsOf(t *testing.T, name string) map[string][]string {
 }
 
 // The query in docs/operators.md equals that of the panel it names, without the filter on peers.
-func TestOperatorsGuideAsksWhatThePanelAsks(t *testing.T) {
+func TestOperatorsGuideUsesThePanelsQuery(t *testing.T) {
 	guide, err := os.ReadFile("../../docs/operators.md")
 	require.NoError(t, err)
 	shown := regexp.MustCompile(`(?s)this is \*([^*]+)\*.*?promtool query instant \S+ '([^']+)'`).FindSubmatch(guide)

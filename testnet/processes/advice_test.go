@@ -11,7 +11,7 @@ import (
 )
 
 // Following each error's advice makes the Spec valid.
-func TestATestnetIsDescribedAsItsErrorsSay(t *testing.T) {
+func TestTestnetFlagErrorRemediesWork(t *testing.T) {
 	spec := Spec{Validators: 1, Clients: []testnet.Account{{Name: "alice"}, {Name: "Alice"}}, BlockTime: 1500 * time.Millisecond, Lane: "fast", Finality: "safe", EpochLength: time.Second}
 	for _, tt := range []struct {
 		advice string

@@ -60,7 +60,7 @@ func TestEveryAlertIsProvoked(t *testing.T) {
 }
 
 // Each alert has a severity, a summary and a valid link to the runbook.
-func TestEveryAlertSaysWhatToDo(t *testing.T) {
+func TestEveryAlertHasARemedy(t *testing.T) {
 	for _, a := range alerts(t) {
 		require.Contains(t, []string{"warning", "critical"}, a.Labels["severity"], a.Alert)
 		require.Contains(t, a.Annotations["summary"], "{{ $labels.instance }}", a.Alert)

@@ -76,7 +76,7 @@ func TestFinalBlocksAreReadOnce(t *testing.T) {
 	require.Equal(t, sum(10, 0, true), ask(50, 5001, fastpay.Block{Number: 5002, Hash: common.Hash{1}}), "after a reorganisation")
 }
 
-func TestALongPastTakesSeveralCalls(t *testing.T) {
+func TestLongHistoryTakesSeveralCalls(t *testing.T) {
 	head, calls := block(stepBlocks*(maxSteps+3)), 0
 	n := &node{pruned: true, transfers: []tempo.Received{transfer(1, 1, 0), transfer(stepBlocks, 2, 0), transfer(head.Number, 4, 0)}}
 	n.asked = func(uint64, uint64) error {

@@ -12,7 +12,7 @@ import (
 )
 
 // Check finds the problems that would stop the peer at its start.
-func TestCheckFindsWhatTheEnvironmentBreaks(t *testing.T) {
+func TestCheckFindsInvalidEnvironmentOverrides(t *testing.T) {
 	h, err := home.Create(t.TempDir()+"/"+strings.Repeat("long", 25), home.DefaultConfig(p2p.RoleAggregator))
 	require.NoError(t, err)
 	_, err = Check(h)

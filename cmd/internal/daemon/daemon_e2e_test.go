@@ -31,7 +31,7 @@ import (
 )
 
 // A clock that is minutes off stops nothing, because the protocol uses chain time. The peer reports it with a remedy.
-func TestClockThatIsOffIsTold(t *testing.T) {
+func TestClockSkewIsReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	validator := w.home(p2p.RoleValidator, "dave")
@@ -49,7 +49,7 @@ func TestClockThatIsOffIsTold(t *testing.T) {
 }
 
 // After the last epoch has ended, waiting for a quorum fails with the reason, and the peer is not ready.
-func TestEndedTermIsTold(t *testing.T) {
+func TestEndedEpochIsReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := w.run(w.home(p2p.RoleValidator, "dave"), time.Now)
@@ -151,7 +151,7 @@ func TestErrorsOfTheAPI(t *testing.T) {
 }
 
 // A peer with a different network file is rejected in the handshake, and its operator sees why.
-func TestWrongNetworkFileIsTold(t *testing.T) {
+func TestWrongNetworkFileIsReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave := w.home(p2p.RoleValidator, "dave")
@@ -342,7 +342,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 
 // At the end of an epoch, running peers switch to the next committee: they join its topics, and its validators connect
 // and sign.
-func TestNextCommitteeTakesOffice(t *testing.T) {
+func TestNextCommitteeBecomesActive(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave, edgar := w.home(p2p.RoleValidator, "dave"), w.home(p2p.RoleValidator, "edgar")
@@ -410,7 +410,7 @@ func TestWrongChainIsRefused(t *testing.T) {
 }
 
 // A node without its own consensus only repeats another node's finality. On a public chain the peer reports that.
-func TestFinalityByHearsayIsSaid(t *testing.T) {
+func TestUnverifiedFinalityIsLabelled(t *testing.T) {
 	t.Parallel()
 	w := newWorldOn(t, 42431) // the embedded chain behaves like such a node
 	w.home(p2p.RoleValidator, "dave")

@@ -160,7 +160,7 @@ func (w *world) wait(c *api.Client, what string) api.Self {
 }
 
 // A running peer reports that a change of its config.toml has no effect yet.
-func TestEditedConfigIsTold(t *testing.T) {
+func TestEditedConfigIsReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	h := w.home(p2p.RoleValidator, "dave")

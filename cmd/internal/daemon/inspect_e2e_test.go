@@ -19,7 +19,7 @@ import (
 var errStop = errors.New("enough")
 
 // A running peer serves a snapshot, its peers with latencies measured on request, and a live stream of its gossip.
-func TestLookingIntoAPeer(t *testing.T) {
+func TestInspectingAPeer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave := w.run(w.home(p2p.RoleValidator, "dave"), time.Now)

@@ -20,7 +20,7 @@ import (
 )
 
 // A program that calls client.Open serves the same control socket, HTTP API and metrics as allegro client run.
-func TestOpenServesWhatTheCommandServes(t *testing.T) {
+func TestOpenServesTheSameEndpointsAsTheCommand(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.home(p2p.RoleValidator, "dave")

@@ -42,7 +42,7 @@ func (w *world) payment(d *Daemon, h *home.Home, to common.Address, parents ...f
 
 // Every role explains a refused payment with the validator's response and the payer's funds, whoever submitted it. A
 // dependent payment is traced to it, and unknown payments are fetched from other peers.
-func TestWhyAsksWhoHasNotVoted(t *testing.T) {
+func TestWhyQueriesValidatorsThatHaveNotVoted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave := w.home(p2p.RoleValidator, "dave")
@@ -96,7 +96,7 @@ func TestWhyAsksWhoHasNotVoted(t *testing.T) {
 
 // The settlement is described for a payment that waits for a block, including whose turn it is, and for a certified
 // payment that was lost. A validator adds its own attempts.
-func TestWhyTellsTheSettlement(t *testing.T) {
+func TestWhyReportsTheSettlement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave, _ := w.daemon(w.home(p2p.RoleValidator, "dave"))

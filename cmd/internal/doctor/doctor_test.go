@@ -66,7 +66,7 @@ func verify(t *testing.T, cases []expectation) {
 	}
 }
 
-func TestConfigAndNetworkAreJudged(t *testing.T) {
+func TestConfigAndNetworkAreChecked(t *testing.T) {
 	verify(t, []expectation{
 		{"config", one(Config(nil, "")), Green, "config", "valid", ""},
 		{"a fault in the config", one(Config(errFault, " --home h")), Red, "config", "it broke", "allegro config show --origin --home h"},
@@ -75,7 +75,7 @@ func TestConfigAndNetworkAreJudged(t *testing.T) {
 	})
 }
 
-func TestLockIsJudged(t *testing.T) {
+func TestLockIsChecked(t *testing.T) {
 	abroad := time.Date(2026, 12, 24, 18, 30, 0, 0, time.FixedZone("CET", 3600))
 	holder := home.Holder{PID: 7, Command: "allegro client run", Since: abroad}
 	left := &home.Running{PID: 9, Started: abroad}
@@ -88,7 +88,7 @@ func TestLockIsJudged(t *testing.T) {
 	})
 }
 
-func TestPermissionsAreJudged(t *testing.T) {
+func TestPermissionsAreChecked(t *testing.T) {
 	of := func(mode fs.FileMode, secret bool) []Finding {
 		return Permissions([]Private{{Path: "h/x", Secret: secret, Mode: mode}, {Path: "h/y", Secret: true, Mode: 0o600}})
 	}
@@ -104,7 +104,7 @@ func TestPermissionsAreJudged(t *testing.T) {
 	})
 }
 
-func TestKeysAreJudged(t *testing.T) {
+func TestKeysAreChecked(t *testing.T) {
 	of := func(role p2p.Role, change func(*KeyState)) []Finding {
 		s := KeyState{Role: role, Account: common.Address{1}}
 		change(&s)
@@ -124,7 +124,7 @@ func TestKeysAreJudged(t *testing.T) {
 	})
 }
 
-func TestSeatIsJudged(t *testing.T) {
+func TestSeatIsChecked(t *testing.T) {
 	const id, other = "12D3KooWown", "12D3KooWother"
 	of := func(change func(*SeatState)) []Finding {
 		s := SeatState{Now: now, Seat: true, PeerID: id, Sponsor: netfile.Address{1}, Entries: []SeatEntry{{
@@ -144,7 +144,7 @@ func TestSeatIsJudged(t *testing.T) {
 	})
 }
 
-func TestAStoppedPeerIsJudged(t *testing.T) {
+func TestStoppedPeerIsChecked(t *testing.T) {
 	seat := SeatState{Now: now, Seat: true, Entries: []SeatEntry{{Epoch: 3, Start: now, End: now.Add(time.Hour)}}}
 	later := seat
 	later.Now = now.Add(time.Hour)
@@ -159,7 +159,7 @@ func TestAStoppedPeerIsJudged(t *testing.T) {
 	require.True(t, (&LockState{Stale: &home.Running{}}).free())
 }
 
-func TestAddressesAreJudged(t *testing.T) {
+func TestAddressesAreChecked(t *testing.T) {
 	of := func(running, announced bool, all ...AddressState) []Finding {
 		return Addresses(AddressesState{Running: running, Announced: announced, Validator: true, All: all})
 	}
@@ -181,7 +181,7 @@ func TestAddressesAreJudged(t *testing.T) {
 	})
 }
 
-func TestDiskIsJudged(t *testing.T) {
+func TestDiskIsChecked(t *testing.T) {
 	times := func(d ...time.Duration) []Finding { return one(Sync(SyncTimes{Dir: "h/data", Times: d})) }
 	space := func(bytes uint64) []Finding { return one(Space(FreeSpace{Dir: "h/data", Bytes: bytes})) }
 	verify(t, []expectation{
@@ -204,7 +204,7 @@ func chainState(change func(*ChainState)) ChainState {
 	return s
 }
 
-func TestChainIsJudged(t *testing.T) {
+func TestChainIsChecked(t *testing.T) {
 	of := func(change func(*ChainState)) []Finding { return Chain(chainState(change)) }
 	verify(t, []expectation{
 		{"healthy", of(func(*ChainState) {}), Green, "chain", "at height 50; that block arrived 2s ago", ""},
@@ -217,7 +217,7 @@ func TestChainIsJudged(t *testing.T) {
 	})
 }
 
-func TestClockIsJudged(t *testing.T) {
+func TestClockIsChecked(t *testing.T) {
 	verify(t, []expectation{
 		{"right", one(Clock(chainState(func(*ChainState) {}))), Green, "clock", "agrees", ""},
 		{"no block came", one(Clock(chainState(func(s *ChainState) { s.HeadSeen = time.Time{} }))), Yellow, "clock", "could not be compared", "chain node"},
@@ -225,7 +225,7 @@ func TestClockIsJudged(t *testing.T) {
 	})
 }
 
-func TestBackupsAreJudged(t *testing.T) {
+func TestBackupsAreChecked(t *testing.T) {
 	good := BackupState{Node: "a:1", ID: 5, WantID: 5}
 	require.Empty(t, Backups(nil))
 	verify(t, []expectation{
@@ -235,7 +235,7 @@ func TestBackupsAreJudged(t *testing.T) {
 	})
 }
 
-func TestSponsorIsJudged(t *testing.T) {
+func TestSponsorIsChecked(t *testing.T) {
 	of := func(balance uint64, err error) []Finding {
 		return Sponsor(&SponsorState{Account: common.Address{1}, Held: *uint256.NewInt(balance), Fee: uint256.NewInt(100), Err: err})
 	}
@@ -250,7 +250,7 @@ func TestSponsorIsJudged(t *testing.T) {
 	}
 }
 
-func TestARunningPeerIsJudged(t *testing.T) {
+func TestRunningPeerIsChecked(t *testing.T) {
 	peer := func(change func(*Peer)) *Peer {
 		p := &Peer{Self: api.Self{Version: "v1", Running: &api.Running{}}}
 		p.Peers.Peers = []document.Peer{{PeerID: "12D3", Name: new("dave"), Version: new("v1")}, {PeerID: "12D4"}}

@@ -197,7 +197,7 @@ func TestStoppedHomeIsExamined(t *testing.T) {
 }
 
 // A stopped client has no findings.
-func TestWhoMayStop(t *testing.T) {
+func TestStoppedClientHasNoFindings(t *testing.T) {
 	w := newFixture(t, nil)
 	w.member(0).Addresses = []string{w.address("dave")}
 	client := w.payer("alice", w.home.Config().Chain.RPC)

@@ -11,7 +11,7 @@ import (
 )
 
 // Applying the remedy for a finding about the chain or the committee clears the finding.
-func TestAPeerFindsItsChainAndItsCommitteeAsItsFindingsSay(t *testing.T) {
+func TestChainAndCommitteeFindingRemediesWork(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, nil)
 	w.freezeClock(time.Now()) // keeps blocks recent on a busy machine

@@ -12,7 +12,7 @@ import (
 )
 
 // Applying the remedy for a finding about keys or permissions clears the finding.
-func TestAHomeIsMendedAsItsFindingsSay(t *testing.T) {
+func TestHomeFindingRemediesWork(t *testing.T) {
 	h, err := home.Create(filepath.Join(t.TempDir(), "home"), home.DefaultConfig(p2p.RoleValidator))
 	require.NoError(t, err)
 	newAccount := func() { // as allegro account new --use does

@@ -108,7 +108,7 @@ func TestOnlyTheEnvironmentTurnsItOn(t *testing.T) {
 }
 
 // An unreachable collector loses spans but does not block the caller.
-func TestACollectorThatIsAwayHoldsUpNobody(t *testing.T) {
+func TestUnreachableCollectorDoesNotBlock(t *testing.T) {
 	t.Setenv(otlp.Endpoint, "http://127.0.0.1:1")
 	export, err := otlp.Open(t.Context(), peer)
 	require.NoError(t, err)

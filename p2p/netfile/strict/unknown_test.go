@@ -46,7 +46,7 @@ func TestNearest(t *testing.T) {
 }
 
 // A file decodes the same way in every supported encoding.
-func TestDecodeReadsWhatEditorsSave(t *testing.T) {
+func TestDecodeReadsFilesSavedByEditors(t *testing.T) {
 	const text = "[chain]\r\nrpc = 'é'\r\n"
 	windows := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(text)) {

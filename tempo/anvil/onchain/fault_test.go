@@ -49,7 +49,7 @@ func queued(p *testnet.Peer, id fastpay.ID) bool {
 
 // The chain halts for twelve block times. Payments are still certified, none expires by a local clock, and all settle
 // afterwards.
-func TestChainStandsStill(t *testing.T) {
+func TestChainHalts(t *testing.T) {
 	t.Parallel()
 	n := start(t, t4, nil)
 	n.halt()

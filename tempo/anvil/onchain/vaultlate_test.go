@@ -47,7 +47,7 @@ func TestVaultChildOvertakes(t *testing.T) {
 }
 
 // The chain halts until the exact second of the expiry. The pending batch is then executed, but too late.
-func TestVaultChainStandsStill(t *testing.T) {
+func TestVaultChainHalts(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
 	s.swallow(true)

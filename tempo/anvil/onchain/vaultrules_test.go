@@ -22,7 +22,7 @@ import (
 
 // A child's certificate does not certify its parent. The contract refuses a parent without its own votes, and then
 // every payment that depends on it.
-func TestVaultWantsVotesForEachPayment(t *testing.T) {
+func TestVaultRequiresVotesForEachPayment(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, nil)
 	s.swallow(true)

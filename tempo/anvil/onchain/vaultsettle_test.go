@@ -45,7 +45,7 @@ func TestVaultPayeeSettlesAlone(t *testing.T) {
 
 // Carol can also settle alone when Bob pays her with money that he has not received yet. She accepts payments at their
 // QC, so by then her wallet holds every payment that hers depends on.
-func TestVaultPayeeSettlesWhatItStandsOn(t *testing.T) {
+func TestVaultPayeeSettlesItsDependencies(t *testing.T) {
 	t.Parallel()
 	s := inVault(t, func(cfg *testnet.Config) {
 		edit := cfg.EditClient

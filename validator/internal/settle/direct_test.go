@@ -14,7 +14,7 @@ import (
 
 // A node that gains room during a request accepts payments without their predecessor. It may drop them because of the
 // gap, so they do not count as sent.
-func TestWhatStandsOnRefusedGoesAgainWithIt(t *testing.T) {
+func TestDependentsAreResentWithARefusedPayment(t *testing.T) {
 	s := newSettling(t)
 	txs := s.lane(0, 3)
 	s.certify(txs...)

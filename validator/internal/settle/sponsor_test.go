@@ -24,7 +24,7 @@ func (w *fixture) transaction(sender int) (*tx76.Transaction, common.Address) {
 
 // The balance is read once per block, and signed fees are reserved from it. The sponsor counts as empty only if a block
 // shows too low a balance.
-func TestSponsorSignsWhatItCanPay(t *testing.T) {
+func TestSponsorSignsOnlyAffordablePayments(t *testing.T) {
 	w := newFixture(t, fastpay.PaymentLane)
 	s, cfg := w.sponsor, &w.cfg
 	sign := func(number uint64) error {
@@ -88,7 +88,7 @@ func TestAnEmptySponsorIsFilledUp(t *testing.T) {
 }
 
 // Attempts are remembered for the most recent expired or conflicted payments, but not for executed ones.
-func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
+func TestSubmissionsOfFailedPayments(t *testing.T) {
 	s := newSettling(t)
 	id := func(i int) fastpay.ID { return fastpay.ID{byte(i >> 8), byte(i), 1} }
 	ended := func(i int, stage fastpay.Stage) bool {
@@ -127,7 +127,7 @@ func TestSubmissionsOfWhatCameToNothing(t *testing.T) {
 }
 
 // A failure is counted at each attempt, but logged only once until a submission succeeds.
-func TestTroubleIsToldOnce(t *testing.T) {
+func TestProblemIsLoggedOnce(t *testing.T) {
 	s := newSettling(t)
 	s.admission.payers.perHour = 2
 	u := &unsettled{tx: s.tx(0, 0, "")}
