@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
@@ -13,4 +15,11 @@ func TestBenchRefuses(t *testing.T) {
 	} {
 		command(t, nil, append([]string{"bench"}, args...)...).expect(t, cli.ExitUsage)
 	}
+}
+
+func TestBenchNamesMissingFastPayPrograms(t *testing.T) {
+	dir := t.TempDir()
+	r := command(t, nil, "bench", "--fastpay", dir)
+	r.expect(t, cli.ExitInternal)
+	require.Contains(t, r.stderr, "server and client are not both in "+dir)
 }

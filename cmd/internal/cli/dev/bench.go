@@ -39,10 +39,10 @@ func BenchCommand() *cli.Command {
 			&cli.IntFlag{Name: "wallets", Usage: "connect `N` extra wallets to validator processes, and measure their cost and notification latency"},
 			&cli.BoolFlag{Name: "floor", Usage: "measure only the floor"},
 			&cli.BoolFlag{Name: "table", Usage: "measure the full table of performance targets (slow)"},
-			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table: measure each row `N` times and report the median"},
+			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table or --fastpay: measure each row `N` times and report the median"},
 			&cli.StringSliceFlag{Name: "part", Usage: "with --table: measure only `PART`: " + strings.Join(bench.Parts(), ", ") + "; can be repeated"},
 			&cli.IntFlag{Name: "payments", Value: 100_000, Usage: "with --table: settle `N` payments first for the rows that need a history"},
-			&cli.StringFlag{Name: "fastpay", Usage: "with --table: compare with FastPay, using its programs server and client in `DIR` or DIR/target/release"},
+			&cli.StringFlag{Name: "fastpay", Usage: "compare the throughput with FastPay, using its programs server and client in `DIR` or DIR/target/release"},
 			&cli.StringFlag{Name: "to", Usage: "use the running network of --home and pay `ACCOUNT`, an address or a name in contacts.toml"},
 			&cli.StringFlag{Name: "spend", Value: "1", Usage: "with --to: pay at most `AMOUNT` tokens in total"},
 			cli.HomeFlag(),
@@ -85,9 +85,13 @@ func runBench(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	case cmd.Bool("floor"):
 		floor := bench.FloorConfig{Validators: cfg.Validators, RoundTrip: cfg.RoundTrip, Dir: cfg.Dir, For: load.For}
 		doc, err = bench.DocumentFloor(ctx, floor, cfg.Version, fastpay.MaxPayments, fastpay.MaxBatch)
-	case cmd.Bool("table"):
+	case cmd.Bool("table") || cmd.IsSet("fastpay"):
+		parts := cmd.StringSlice("part")
+		if len(parts) == 0 && !cmd.Bool("table") {
+			parts = bench.Parts()[:1] // the throughput, which includes the comparison
+		}
 		doc, err = bench.Table(ctx, bench.TableConfig{
-			Config: cfg, For: load.For, Runs: cmd.Int("runs"), Payments: cmd.Int("payments"), FastPay: cmd.String("fastpay"), Parts: cmd.StringSlice("part"),
+			Config: cfg, For: load.For, Runs: cmd.Int("runs"), Payments: cmd.Int("payments"), FastPay: cmd.String("fastpay"), Parts: parts,
 			Sample: func(run int, row string, value float64, figures string) {
 				bar.clear()
 				fmt.Fprintf(cmd.Root().ErrWriter, "run %d   %s   %.3g   %s\n", run, row, value, figures)
