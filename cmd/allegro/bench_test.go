@@ -3,8 +3,6 @@ package main
 import (
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 )
 
@@ -19,7 +17,5 @@ func TestBenchRefuses(t *testing.T) {
 
 func TestBenchNamesMissingFastPayPrograms(t *testing.T) {
 	dir := t.TempDir()
-	r := command(t, nil, "bench", "--fastpay", dir)
-	r.expect(t, cli.ExitInternal)
-	require.Contains(t, r.stderr, "server and client are not both in "+dir)
+	command(t, nil, "bench", "--fastpay", dir).expect(t, cli.ExitInternal, "server and client are not both in "+dir)
 }
