@@ -67,7 +67,7 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 
 // Imports point one way: the roles use p2p and tempo and not each other, and testnet and cmd compose the roles.
 func TestFoldersImportOnlyLowerLayers(t *testing.T) {
-	leaves := []string{"internal/storekey", "internal/wake"} // import nothing of the module
+	leaves := []string{"internal/invoice", "internal/storekey", "internal/wake"} // import nothing of the module
 	mayImport := map[string][]string{
 		"tempo/tx76":        {},
 		"fastpay":           {"tempo/tx76"},
@@ -79,6 +79,7 @@ func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 		"client":            {"client", "internal", "fastpay", "p2p", "tempo"},
 		"aggregator":        {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
 		"internal":          {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
+		"internal/invoice":  {},
 		"internal/storekey": {},
 		"internal/wake":     {},
 		"testnet":           {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/invoice"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/holiman/uint256"
 )
@@ -123,28 +124,16 @@ func (c *Client) invoiceOf(kept KeptRequest) (inv Invoice, err error) {
 		inv.Paid = counted
 	}
 	inv.Refunded = sumOf(inv.Refunds, func(r *Refund) bool { return r.Asset == kept.Asset })
-	inv.Open = saturatingSub(kept.Amount, saturatingSub(inv.Paid, reopenedBy(inv.Refunds)))
-	inv.State = inv.stateAt(c.cfg.Now())
+	totals := inv.totals(c.cfg.Now())
+	inv.Open, inv.State = totals.Open(), InvoiceState(totals.State())
 	return inv, nil
 }
 
-func (inv *Invoice) stateAt(now time.Time) InvoiceState {
-	kept := saturatingSub(inv.Paid, inv.Refunded)
-	switch {
-	case inv.Paid.IsZero() && inv.Removed:
-		return InvoiceRemoved
-	case inv.Paid.IsZero() && inv.Expired(now):
-		return InvoiceExpired
-	case inv.Paid.IsZero():
-		return InvoiceOpen
-	case kept.IsZero():
-		return InvoiceRefunded
-	case !inv.Open.IsZero():
-		return InvoicePartPaid
-	case kept.Lt(&inv.Amount):
-		return InvoicePartRefunded
+func (inv *Invoice) totals(now time.Time) invoice.Totals {
+	return invoice.Totals{
+		Amount: inv.Amount, Paid: inv.Paid, Refunded: inv.Refunded, Reopened: reopenedBy(inv.Refunds),
+		Expired: inv.Expired(now), Removed: inv.Removed,
 	}
-	return InvoicePaid
 }
 
 // saturatingSub returns a - b, or zero if b is larger.

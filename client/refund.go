@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/invoice"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -66,7 +67,7 @@ func (r *Refund) State() string {
 }
 
 // note returns the text whose hash the payment carries.
-func (r *Refund) note() string { return "refund " + r.Invoice }
+func (r *Refund) note() string { return invoice.RefundNote(r.Invoice) }
 
 // Errors of [Client.Refund].
 var (
