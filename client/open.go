@@ -113,19 +113,11 @@ func (c *Client) NewAccount() (common.Address, error) {
 	if len(c.Accounts()) >= MaxAccounts {
 		return common.Address{}, ErrTooManyAccounts
 	}
-	password, err := passwordOf(r.server.Home)
-	if err != nil {
-		return common.Address{}, err
-	}
-	cost, _, err := r.server.Home.KDF()
-	if err != nil {
-		return common.Address{}, err
-	}
 	key, err := crypto.GenerateKey()
 	if err != nil {
 		return common.Address{}, fmt.Errorf("generating account key: %w", err)
 	}
-	address, err := r.server.Home.ImportAccount(key, password, cost)
+	address, err := r.server.Keyring.Add(key, false)
 	if err != nil {
 		return common.Address{}, err
 	}

@@ -104,9 +104,10 @@ type Accounts struct {
 // AccountsSchema names the format of Accounts.
 const AccountsSchema = "allegro.client_accounts/v1"
 
-// UseAccount asks a client to load another account from its home directory.
+// UseAccount asks a client to load further accounts from its home directory.
 type UseAccount struct {
-	Account netfile.Address `json:"account"`
+	Account netfile.Address   `json:"account"`
+	More    []netfile.Address `json:"more,omitempty"` // an older peer ignores these
 }
 
 // ResumeRequest asks a client to pay from an account again.

@@ -134,7 +134,7 @@ func Open(ctx context.Context, h *home.Home, opts Options, configure func(*peer.
 	if err := s.ReadNetwork(h); err != nil {
 		return nil, err
 	}
-	if err := s.OpenAccount(h, opts.Password); err != nil {
+	if err := s.OpenAccount(ctx, h, opts.Password, true); err != nil {
 		return nil, err
 	}
 	s.Registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

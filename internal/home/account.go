@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
-	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
@@ -42,26 +41,4 @@ func ReadAccountFile(path string, password func() (string, error)) (*ecdsa.Priva
 		return nil, fmt.Errorf("account file %s does not contain a valid secp256k1 key", path)
 	}
 	return key, nil
-}
-
-// AddAccount is [Home.ImportAccount] for a home that may already have accounts. The password must open them, because the
-// configuration names only one password file. The new account is encrypted at the same cost as they are, unless light is set.
-func (h *Home) AddAccount(key *ecdsa.PrivateKey, password string, light bool) (common.Address, error) {
-	accounts, err := h.Accounts()
-	if err != nil {
-		return common.Address{}, err
-	}
-	cost := StandardKDF
-	if len(accounts) > 0 {
-		if _, err := h.AccountKey(accounts[0], password); err != nil {
-			return common.Address{}, fmt.Errorf("all accounts in a home share one password: %w", err)
-		}
-		if cost, _, err = h.KDF(); err != nil {
-			return common.Address{}, err
-		}
-	}
-	if light {
-		cost = LightKDF
-	}
-	return h.ImportAccount(key, password, cost)
 }

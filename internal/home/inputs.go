@@ -1,11 +1,13 @@
 package home
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
@@ -15,6 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 )
 
@@ -26,6 +29,7 @@ type Inputs struct {
 	Account    *common.Address    // a client's account or a validator's sponsor
 	AccountKey *ecdsa.PrivateKey
 	OtherKeys  []*ecdsa.PrivateKey // a client's other accounts
+	Keyring    *Keyring            // opens accounts that are added later; nil if the role has no account
 	Deliverer  orders.Deliverer    // clients only; nil if notifications are off
 	PaidInFull bool                // also deliver paid_in_full notifications
 
@@ -123,8 +127,9 @@ func (in *Inputs) checkSponsor(h *Home) error {
 	return nil
 }
 
-// OpenAccount decrypts the role's account, if it has one, and all other accounts if client.all_accounts is set.
-func (in *Inputs) OpenAccount(h *Home, password func(common.Address) (string, error)) error {
+// OpenAccount decrypts the role's account, if it has one, and all other accounts if client.all_accounts is set. With
+// convert it also gives those a shared salt; see [Keyring].
+func (in *Inputs) OpenAccount(ctx context.Context, h *Home, password func(common.Address) (string, error), convert bool) error {
 	if in.Account == nil {
 		return nil
 	}
@@ -132,9 +137,12 @@ func (in *Inputs) OpenAccount(h *Home, password func(common.Address) (string, er
 	if err != nil {
 		return err
 	}
-	if in.AccountKey, err = h.AccountKey(*in.Account, text); err == nil && h.config.UsesAllAccounts() {
-		in.OtherKeys, err = h.otherKeys(*in.Account, text)
+	in.Keyring = h.Keyring(text)
+	if in.AccountKey, err = in.Keyring.Key(*in.Account); err != nil || !h.config.UsesAllAccounts() {
+		return err
 	}
+	all, err := in.Keyring.all(ctx, convert)
+	in.OtherKeys = slices.DeleteFunc(all, func(key *ecdsa.PrivateKey) bool { return crypto.PubkeyToAddress(key.PublicKey) == *in.Account })
 	return err
 }
 

@@ -39,28 +39,6 @@ var (
 	RandomKDF   = KDF{n: 2, p: 1}
 )
 
-// KDF returns the scrypt parameters of the accounts in keystore/; ok is false if there are none. All accounts share one
-// password, so a higher cost would not make a new account safer.
-func (h *Home) KDF() (cost KDF, ok bool, err error) {
-	accounts, err := h.Accounts()
-	if err != nil || len(accounts) == 0 {
-		return cost, false, err
-	}
-	data, err := h.AccountFile(accounts[0])
-	if err != nil {
-		return cost, false, err
-	}
-	var file struct {
-		Crypto struct {
-			Params struct{ N, P int } `json:"kdfparams"`
-		} `json:"crypto"`
-	}
-	if data, err = strict.Text(data); err != nil || json.Unmarshal(data, &file) != nil || file.Crypto.Params.N == 0 {
-		return StandardKDF, true, nil // another KDF, or a damaged file, which decryption reports
-	}
-	return KDF{file.Crypto.Params.N, file.Crypto.Params.P}, true, nil
-}
-
 // NewAccount generates an account and stores it in keystore/.
 func (h *Home) NewAccount(password string, cost KDF) (common.Address, error) {
 	key, err := crypto.GenerateKey()
@@ -70,7 +48,8 @@ func (h *Home) NewAccount(password string, cost KDF) (common.Address, error) {
 	return h.ImportAccount(key, password, cost)
 }
 
-// ImportAccount stores a key in keystore/. The error wraps [ErrKeyExists] if the account is already there.
+// ImportAccount stores a key in keystore/ with a new salt, which suits a home's first account; see [Keyring.Add] for
+// further ones. The error wraps [ErrKeyExists] if the account is already there.
 func (h *Home) ImportAccount(key *ecdsa.PrivateKey, password string, cost KDF) (common.Address, error) {
 	address := crypto.PubkeyToAddress(key.PublicKey)
 	if path, err := h.accountPath(address); err == nil {
@@ -80,11 +59,18 @@ func (h *Home) ImportAccount(key *ecdsa.PrivateKey, password string, cost KDF) (
 	if err != nil {
 		return address, err
 	}
+	_, err = h.writeAccount(address, data)
+	return address, err
+}
+
+// writeAccount creates an account's file and returns its path.
+func (h *Home) writeAccount(address common.Address, data []byte) (string, error) {
 	name := fmt.Sprintf("UTC--%s--%s", time.Now().UTC().Format("2006-01-02T15-04-05.000000000Z"), hex.EncodeToString(address[:]))
-	if err := writeNew(filepath.Join(h.dir, storeName, name), data, h.dir); err != nil {
-		return address, fmt.Errorf("writing account: %w", err)
+	path := filepath.Join(h.dir, storeName, name)
+	if err := writeNew(path, data, h.dir); err != nil {
+		return "", fmt.Errorf("writing account: %w", err)
 	}
-	return address, nil
+	return path, nil
 }
 
 // EncryptKey encrypts a key in keystore v3 format.
@@ -149,44 +135,7 @@ func DecryptKey(data []byte, password string) (_ *ecdsa.PrivateKey, err error) {
 
 // AccountKey decrypts an account in keystore/.
 func (h *Home) AccountKey(address common.Address, password string) (*ecdsa.PrivateKey, error) {
-	path, err := h.accountPath(address)
-	if err != nil {
-		return nil, err
-	}
-	return openAccount(path, address, password)
-}
-
-// otherKeys decrypts all accounts in keystore/ except one. They are sorted by file name, which is the order of
-// creation.
-func (h *Home) otherKeys(except common.Address, password string) ([]*ecdsa.PrivateKey, error) {
-	files, err := h.accountFiles()
-	if err != nil {
-		return nil, err
-	}
-	delete(files, except)
-	accounts := slices.SortedFunc(maps.Keys(files), func(a, b common.Address) int { return strings.Compare(files[a], files[b]) })
-	keys := make([]*ecdsa.PrivateKey, len(accounts))
-	for i, a := range accounts {
-		if keys[i], err = openAccount(files[a], a, password); err != nil {
-			return nil, err
-		}
-	}
-	return keys, nil
-}
-
-func openAccount(path string, address common.Address, password string) (*ecdsa.PrivateKey, error) {
-	data, err := ReadPrivate(path)
-	if err != nil {
-		return nil, fmt.Errorf("account: %w", err)
-	}
-	key, err := DecryptKey(data, password)
-	if err != nil {
-		return nil, fmt.Errorf("account %s: %w", path, err)
-	}
-	if crypto.PubkeyToAddress(key.PublicKey) != address {
-		return nil, fmt.Errorf("account %s contains the key of a different account: restore the file", path)
-	}
-	return key, nil
+	return h.Keyring(password).Key(address)
 }
 
 // AccountFile returns the encrypted file of an account.
@@ -212,9 +161,13 @@ func (h *Home) accountPath(address common.Address) (string, error) {
 	}
 	path, ok := files[address]
 	if !ok {
-		return "", fmt.Errorf("account %s %w in %s: import it with allegro account import, or choose one listed by allegro account show", address, ErrNoKey, filepath.Join(h.dir, storeName))
+		return "", h.missingAccount(address)
 	}
 	return path, nil
+}
+
+func (h *Home) missingAccount(address common.Address) error {
+	return fmt.Errorf("account %s %w in %s: import it with allegro account import, or choose one listed by allegro account show", address, ErrNoKey, filepath.Join(h.dir, storeName))
 }
 
 // namedFile matches go-ethereum's file names, which end in the address. Using the name avoids reading what may be

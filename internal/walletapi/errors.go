@@ -68,8 +68,9 @@ func (e *AmountError) Error() string {
 func (e *AmountError) Unwrap() error { return e.Cause }
 
 var (
-	errNoRequest = errors.New("there is no payment request with that note")
-	errPruned    = errors.New("nothing was signed: this was already paid by a payment that the wallet no longer holds")
+	errOneAccount = httpkit.BadRequestf("this peer uses one account, because client.all_accounts was not set when it started")
+	errNoRequest  = errors.New("there is no payment request with that note")
+	errPruned     = errors.New("nothing was signed: this was already paid by a payment that the wallet no longer holds")
 )
 
 // contextError adds the values that hints and details refer to.

@@ -3,6 +3,7 @@ package walletapi
 import (
 	"cmp"
 	"context"
+	"crypto/ecdsa"
 	"errors"
 	"net/http"
 	"strconv"
@@ -30,7 +31,7 @@ func (s socketAPI) routes(m *control.Mux) {
 	}
 	route("GET", api.RouteBalance, control.WithTimeout(s.showBalance))
 	route("GET", api.RouteAccounts, func(context.Context, *http.Request) (any, error) { return s.accounts(), nil })
-	route("POST", api.RouteAccounts, control.WithBody(s.useAccount))
+	route("POST", api.RouteAccounts, control.WithBody(s.useAccounts))
 	route("POST", api.RouteResume, control.WithBody(s.resume))
 	route("POST", api.RoutePayments, control.WithTimeout(control.WithBody(s.postPayment)))
 	route("GET", api.RouteNote, control.WithTimeout(control.WithID(s.showNoteDelivery)))
@@ -84,24 +85,20 @@ func (s socketAPI) accounts() api.Accounts {
 	return doc
 }
 
-// useAccount loads an account that was added to the home directory after the client started.
-func (s socketAPI) useAccount(_ context.Context, req *api.UseAccount) (any, error) {
-	h := s.server.Home
-	if !h.Config().UsesAllAccounts() {
-		return nil, httpkit.BadRequestf("this peer uses one account, because client.all_accounts was not set when it started")
+// useAccounts loads accounts that were added to the home directory after the client started.
+func (s socketAPI) useAccounts(_ context.Context, req *api.UseAccount) (any, error) {
+	if !s.server.Home.Config().UsesAllAccounts() {
+		return nil, errOneAccount
 	}
-	password, named, err := h.Password()
-	if err != nil {
-		return nil, err
+	var keys []*ecdsa.PrivateKey
+	for _, account := range append([]netfile.Address{req.Account}, req.More...) {
+		key, err := s.server.Keyring.Key(common.Address(account))
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
 	}
-	if !named {
-		return nil, httpkit.BadRequestf("keystore.password_file is not set, so this peer cannot open the account: restart it")
-	}
-	key, err := h.AccountKey(common.Address(req.Account), password)
-	if err != nil {
-		return nil, err
-	}
-	err = s.wallet.AddAccounts(key)
+	err := s.wallet.AddAccounts(keys...)
 	return s.accounts(), invalid(err)
 }
 

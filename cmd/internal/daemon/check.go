@@ -46,7 +46,7 @@ func Check(h *home.Home) (*netfile.File, error) {
 		_, err := h.AccountFile(*in.Account)
 		return in.File, err
 	}
-	return in.File, in.OpenAccount(h, func(common.Address) (string, error) { return password, nil })
+	return in.File, in.OpenAccount(context.Background(), h, func(common.Address) (string, error) { return password, nil }, false)
 }
 
 // openSpans returns the exporter for a peer's traces, or nil unless the environment enables it. It does not connect.

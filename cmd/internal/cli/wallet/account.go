@@ -1,14 +1,17 @@
 package wallet
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"fmt"
 	"slices"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -27,9 +30,12 @@ func AccountCommand() *cli.Command {
 			"Exit code 3 means that the password is wrong.",
 		Commands: []*cli.Command{
 			{
-				Name:   "new",
-				Usage:  "create an account",
-				Flags:  cli.HomeFlags(use(), cli.AccountPasswordFlag(), cli.LightKDFFlag()),
+				Name:  "new",
+				Usage: "create an account",
+				Flags: cli.HomeFlags(
+					&cli.IntFlag{Name: "count", Value: 1, Usage: "`NUMBER` of accounts to create; each is printed separately"},
+					use(), cli.AccountPasswordFlag(), cli.LightKDFFlag(),
+				),
 				Action: cli.WithOutput(newAccount),
 			},
 			{
@@ -40,8 +46,8 @@ func AccountCommand() *cli.Command {
 			},
 			{
 				Name:      "import",
-				Usage:     "import an account from a file",
-				ArgsUsage: "FILE",
+				Usage:     "import accounts from files",
+				ArgsUsage: "FILE…",
 				Description: "FILE contains either the private key as 64 hex digits, with or without 0x, or a keystore v3 document, which has\n" +
 					"its own password. Only its owner may have read access to it.",
 				Flags: cli.HomeFlags(
@@ -86,54 +92,87 @@ type exportedDocument struct {
 }
 
 func newAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	return addAccount(ctx, cmd, asJSON, "created", crypto.GenerateKey)
+	count := cmd.Int("count")
+	if count < 1 || count > client.MaxAccounts {
+		return cli.Usagef("--count must be between 1 and %d", client.MaxAccounts)
+	}
+	return addAccounts(ctx, cmd, asJSON, "created", count, func(int) (*ecdsa.PrivateKey, error) { return crypto.GenerateKey() })
 }
 
 func importAccount(ctx context.Context, cmd *cli.Command, asJSON bool) error {
-	path, err := cli.OneArg(cmd, "FILE")
-	if err != nil {
-		return err
+	paths := cmd.Args().Slice()
+	if len(paths) == 0 {
+		return cli.Usagef("%s requires FILE, got 0 arguments", cmd.FullName())
 	}
-	return addAccount(ctx, cmd, asJSON, "imported", func() (*ecdsa.PrivateKey, error) {
-		return readAccount(ctx, cmd, path)
+	return addAccounts(ctx, cmd, asJSON, "imported", len(paths), func(i int) (*ecdsa.PrivateKey, error) {
+		return readAccount(ctx, cmd, paths[i])
 	})
 }
 
-// addAccount stores the account whose key the callback returns. With --use it also configures the peer to use it.
-func addAccount(ctx context.Context, cmd *cli.Command, asJSON bool, verb string, key func() (*ecdsa.PrivateKey, error)) error {
+// addAccounts stores the accounts whose keys the callback returns. If one cannot be stored, it reports the earlier ones
+// and stops.
+func addAccounts(ctx context.Context, cmd *cli.Command, asJSON bool, verb string, count int, key func(int) (*ecdsa.PrivateKey, error)) error {
 	h, err := cli.OpenHome(cmd)
 	if err != nil {
 		return err
 	}
-	setting, _ := h.Config().AccountSetting()
-	use := cmd.Bool("use")
-	if use && setting == "" {
+	switch setting, _ := h.Config().AccountSetting(); {
+	case cmd.Bool("use") && setting == "":
 		return cli.Usagef("a peer with role %s uses no account: leave out --use", h.Config().Node.Role)
+	case cmd.Bool("use") && count > 1:
+		return cli.Usagef("--use requires a single account")
 	}
-	private, err := key()
-	if err != nil {
-		return cli.HomeError(err)
+	keys := make([]*ecdsa.PrivateKey, count)
+	for i := range keys {
+		if keys[i], err = key(i); err != nil {
+			return cli.HomeError(err)
+		}
 	}
 	password, err := cli.AccountPassword(ctx, cmd, h, true)
 	if err != nil {
 		return err
 	}
-	address, err := h.AddAccount(private, password, cmd.Bool("light-kdf"))
-	if err != nil {
-		return cli.HomeError(err)
+	keyring := h.Keyring(password)
+	var added []netfile.Address
+	var stopped error
+	for i := 0; i < count && stopped == nil; i++ {
+		var address common.Address
+		if address, stopped = keyring.Add(keys[i], cmd.Bool("light-kdf")); stopped == nil {
+			added, stopped = append(added, netfile.Address(address)), ctx.Err()
+		}
 	}
-	if use {
-		if _, err := h.Set(setting, address.Hex()); err != nil {
-			return cli.HomeError(fmt.Errorf("account %s was added, but the configuration could not be changed to use it: %w", address, err))
+	if len(added) == 0 {
+		return cli.HomeError(stopped)
+	}
+	inUse, err := useAccounts(ctx, cmd, h, added)
+	for i := 0; i < len(added) && err == nil; i++ {
+		err = cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", added[i], inUse}, "%s account %s", verb, added[i])
+	}
+	return cmp.Or(err, cli.HomeError(stopped))
+}
+
+// useAccounts makes the peer use added accounts, as far as --use and the configuration ask for that.
+func useAccounts(ctx context.Context, cmd *cli.Command, h *home.Home, added []netfile.Address) (inUse bool, err error) {
+	setting, _ := h.Config().AccountSetting()
+	all := h.Config().UsesAllAccounts()
+	if all {
+		if err := activateAccounts(ctx, h, added); err != nil {
+			cli.Note(cmd, "restart the peer to make it use the account: %v", err)
+		}
+	}
+	switch {
+	case cmd.Bool("use"):
+		if _, err := h.Set(setting, added[0].String()); err != nil {
+			return false, cli.HomeError(fmt.Errorf("account %s was added, but the configuration could not be changed to use it: %w", added[0], err))
 		}
 		cli.NoteIfNotInEffect(cmd, h, setting)
-	} else if h.Config().UsesAllAccounts() {
-		use = true
-		activateAccount(ctx, cmd, h, address)
-	} else if setting != "" {
-		cli.Note(cmd, "to make the peer use it, run allegro config set%s %s %s", cli.HomeArg(h.Dir()), setting, address)
+	case all || setting == "":
+	case len(added) > 1 && h.Config().Node.Role == p2p.RoleClient:
+		cli.Note(cmd, "to make the peer use them, run allegro config set%s client.all_accounts true", cli.HomeArg(h.Dir()))
+	default:
+		cli.Note(cmd, "to make the peer use it, run allegro config set%s %s %s", cli.HomeArg(h.Dir()), setting, added[0])
 	}
-	return cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", netfile.Address(address), use}, "%s account %s", verb, address)
+	return all || cmd.Bool("use"), nil
 }
 
 // readAccount reads the key to import, and asks for the password of a keystore file.

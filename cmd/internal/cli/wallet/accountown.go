@@ -2,13 +2,13 @@ package wallet
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/ethereum/go-ethereum/common"
 )
 
 // ownAccount resolves an address or contact name, and checks that the peer uses that account. It returns "" for "",
@@ -37,14 +37,24 @@ func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error
 	return account.Hex(), nil
 }
 
-// activateAccount makes the home's running peer use a newly added account.
-func activateAccount(ctx context.Context, cmd *cli.Command, h *home.Home, account common.Address) {
-	peer := cli.DialNow(ctx, h)
+// activationBatch is the number of accounts in one request to the peer, whose size is limited.
+const activationBatch = 1_000
+
+// activateAccounts makes the home's running peer use newly added accounts.
+func activateAccounts(ctx context.Context, h *home.Home, accounts []netfile.Address) error {
+	peer, err := cli.DialRunning(ctx, h)
 	if peer == nil {
-		return // the peer loads the account when it starts
+		return err // if none is running, the peer loads the accounts when it starts
 	}
 	defer peer.Close()
-	if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: netfile.Address(account)}, new(api.Accounts)); err != nil {
-		cli.Note(cmd, "restart the peer to make it use the account: %v", err)
+	for batch := range slices.Chunk(accounts, activationBatch) {
+		var used api.Accounts
+		if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: batch[0], More: batch[1:]}, &used); err != nil {
+			return err
+		}
+		if !slices.Contains(used.Accounts, batch[len(batch)-1]) {
+			return errors.New("it runs an older version")
+		}
 	}
+	return nil
 }
