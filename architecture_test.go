@@ -67,24 +67,25 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 
 // Imports point one way: the roles use p2p and tempo and not each other, and testnet and cmd compose the roles.
 func TestFoldersImportOnlyLowerLayers(t *testing.T) {
-	leaves := []string{"internal/invoice", "internal/storekey", "internal/wake"} // import nothing of the module
+	leaves := []string{"internal/invoice", "internal/printable", "internal/storekey", "internal/wake"} // import nothing of the module
 	mayImport := map[string][]string{
-		"tempo/tx76":        {},
-		"fastpay":           {"tempo/tx76"},
-		"fastpay/vaultlist": {"fastpay", "tempo/vault"},
-		"tempo":             {"tempo"},
-		"p2p":               {"p2p", "fastpay", "tempo/tx76", "internal/private"},
-		"p2p/peer":          {"p2p", "fastpay", "tempo"}, // shared by all roles
-		"validator":         {"validator", "fastpay", "p2p", "tempo"},
-		"client":            {"client", "internal", "fastpay", "p2p", "tempo"},
-		"aggregator":        {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
-		"internal":          {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
-		"internal/invoice":  {},
-		"internal/storekey": {},
-		"internal/wake":     {},
-		"testnet":           {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
-		"cmd":               {""},
-		"docs":              {"docs", "client", "fastpay", "p2p", "tempo"}, // the examples use only public packages
+		"tempo/tx76":         {},
+		"fastpay":            {"tempo/tx76"},
+		"fastpay/vaultlist":  {"fastpay", "tempo/vault"},
+		"tempo":              {"tempo"},
+		"p2p":                {"p2p", "fastpay", "tempo/tx76", "internal/private"},
+		"p2p/peer":           {"p2p", "fastpay", "tempo"}, // shared by all roles
+		"validator":          {"validator", "fastpay", "p2p", "tempo"},
+		"client":             {"client", "internal", "fastpay", "p2p", "tempo"},
+		"aggregator":         {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
+		"internal":           {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
+		"internal/invoice":   {},
+		"internal/printable": {},
+		"internal/storekey":  {},
+		"internal/wake":      {},
+		"testnet":            {"testnet", "internal", "aggregator", "client", "fastpay", "p2p", "tempo", "validator"},
+		"cmd":                {""},
+		"docs":               {"docs", "client", "fastpay", "p2p", "tempo"}, // the examples use only public packages
 	}
 	for pkg, imported := range imports(t) {
 		folder := ""

@@ -99,7 +99,7 @@ func (c *Client) load() error {
 		return err
 	}
 	c.notes.Offer(accounts...)
-	if c.requests, err = loadRequests(cfg.Store, c.metrics.requestsDropped); err != nil {
+	if c.requests, err = loadRequests(cfg.Store, c.metrics.requestsDropped, newShopSigner(c)); err != nil {
 		return err
 	}
 	if c.allowance, err = loadAllowance(c); err != nil {

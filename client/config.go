@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
@@ -49,6 +50,8 @@ type Config struct {
 	Deliverer orders.Deliverer
 	// PaidInFull enables messages of [orders.KindPaidInFull], which the Deliverer must then handle.
 	PaidInFull bool
+	// Shop is the name and return URL that [KeptRequest.Link] gives the checkout page.
+	Shop request.Shop
 	// DailyLimit limits [Client.Allowance], fees included, in units by token. Tokens that are not listed cannot be paid
 	// through it.
 	DailyLimit map[common.Address]uint256.Int
@@ -110,6 +113,9 @@ func (c *Config) Validate() error {
 		return errors.New("client: Config.Now and Config.Jitter are required")
 	case len(c.Accounts) >= MaxAccounts:
 		return fmt.Errorf("client: %w", ErrTooManyAccounts)
+	}
+	if err := c.Shop.Validate(); err != nil {
+		return fmt.Errorf("client: Config.Shop: %w", err)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/printable"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -28,7 +29,7 @@ func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err
 			if !bytes.HasSuffix(key, note[:]) {
 				return true, nil
 			}
-			newest, err = new(requestRecord).parse(value)
+			newest, err = l.parse(value)
 			newest.Removed = prefix == storekey.ClientRemovedRequest
 			return false, err
 		})
@@ -37,7 +38,7 @@ func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err
 		}
 	}
 	if newest.Made.IsZero() {
-		return newest, fmt.Errorf("%w: %q", ErrNoInvoice, text)
+		return newest, fmt.Errorf("%w: %s", ErrNoInvoice, printable.Quote(text))
 	}
 	return newest, nil
 }

@@ -44,6 +44,7 @@ type KeptRequest struct {
 
 	paidBefore uint256.Int  // total that its note had received, for earlier requests, when it was created
 	paid       *uint256.Int // amount paid when it was evicted or removed; nil while it is active
+	shop       *shopSigner
 }
 
 // Expired reports whether the request has expired at the given time.
@@ -58,6 +59,7 @@ type Requests struct {
 	store   *replica.Store
 	dropped prometheus.Counter
 	book    paymentTotals
+	shop    *shopSigner
 
 	mu            sync.Mutex // held during writes, so that a note is used only once
 	byNote        map[common.Hash]KeptRequest
@@ -94,6 +96,13 @@ func (rec *requestRecord) parse(value []byte) (kept KeptRequest, err error) {
 	return kept, nil
 }
 
+// parse decodes an archived request.
+func (l *Requests) parse(value []byte) (KeptRequest, error) {
+	kept, err := new(requestRecord).parse(value)
+	kept.shop = l.shop
+	return kept, err
+}
+
 func (k *KeptRequest) encode() ([]byte, error) {
 	value, err := rlp.EncodeToBytes(&requestRecord{k.String(), uint64(k.Made.UnixMicro()), &k.paidBefore, k.paid})
 	if err != nil {
@@ -102,8 +111,8 @@ func (k *KeptRequest) encode() ([]byte, error) {
 	return value, nil
 }
 
-func loadRequests(store *replica.Store, dropped prometheus.Counter) (*Requests, error) {
-	l := &Requests{store: store, dropped: dropped, byNote: make(map[common.Hash]KeptRequest), creationTimes: make(map[int64]bool)}
+func loadRequests(store *replica.Store, dropped prometheus.Counter, shop *shopSigner) (*Requests, error) {
+	l := &Requests{store: store, dropped: dropped, shop: shop, byNote: make(map[common.Hash]KeptRequest), creationTimes: make(map[int64]bool)}
 	err := store.Each([]byte{storekey.ClientRequest}, func(_, value []byte) error {
 		rec := new(requestRecord)
 		kept, err := rec.parse(value)
@@ -288,6 +297,7 @@ func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err erro
 // insert adds a request to the active set, replacing one with the same note.
 func (l *Requests) insert(note common.Hash, kept KeptRequest) {
 	l.drop(note)
+	kept.shop = l.shop
 	l.byNote[note], l.creationTimes[kept.Made.UnixMicro()] = kept, true
 }
 
@@ -356,7 +366,7 @@ func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err e
 		}
 		found := 0
 		err := l.store.Range([]byte{prefix}, upper, true, func(_, value []byte) (bool, error) {
-			kept, err := new(requestRecord).parse(value)
+			kept, err := l.parse(value)
 			if err != nil || kept.Made.Before(f.Since) || found > f.Limit {
 				return false, err
 			}

@@ -103,7 +103,7 @@ func TestExpiredRequestsMakeRoom(t *testing.T) {
 	require.ErrorIs(t, l.Add(testRequest("newer", 0), time.Unix(1300, 0)), ErrTooManyRequests)
 	require.EqualValues(t, 1, testutil.ToFloat64(c.metrics.requestsDropped))
 
-	again, err := loadRequests(store, c.metrics.requestsDropped)
+	again, err := loadRequests(store, c.metrics.requestsDropped, nil)
 	require.NoError(t, err)
 	require.ElementsMatch(t, []string{"later", "new"}, notesOf(again), "the evicted request is no longer active")
 	again.book = c.orders
@@ -146,7 +146,7 @@ func TestRequestTracksThePaidAmount(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, want, sum.Uint64())
 			l.byNote = nil // also after a restart
-			again, err := loadRequests(store, l.dropped)
+			again, err := loadRequests(store, l.dropped, nil)
 			require.NoError(t, err)
 			again.book, l = paid, again
 		}

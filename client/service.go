@@ -25,6 +25,8 @@ func Attach(server *control.Server, edit ...func(*Config)) (*Client, error) {
 	cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = in.AccountKey, in.OtherKeys, in.Policy, in.Deliverer
 	cfg.PaidInFull, cfg.DailyLimit, cfg.MaxFee = in.PaidInFull, in.DailyLimit, in.MaxFee
 	cfg.SelfSettlement.MaxFeePerHour = in.SelfSettleFee
+	settings := server.Home.Config().Client
+	cfg.Shop = request.Shop{Name: settings.ShopName, ReturnURL: settings.ReturnURL}
 	for _, change := range edit {
 		change(&cfg)
 	}
@@ -32,7 +34,7 @@ func Attach(server *control.Server, edit ...func(*Config)) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := walletapi.Attach(server, serviceAdapter{c, server.File, server.Home.Config().Client.Page}); err != nil {
+	if err := walletapi.Attach(server, serviceAdapter{c, server.File, settings.Page}); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil

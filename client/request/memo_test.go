@@ -11,7 +11,7 @@ import (
 )
 
 func TestAMemoNamesItsNote(t *testing.T) {
-	for _, note := range []string{"INV-7", strings.Repeat("ä", 16), strings.Repeat("a", 33)} {
+	for _, note := range []string{"INV-7", "n°\u00a07", "\u3000", "می\u200cخواهم", strings.Repeat("ä", 16), strings.Repeat("a", 33)} {
 		hash := common.Hash(sha256.Sum256([]byte(note)))
 		require.Equal(t, len(note) > 32, request.Memo(note) == hash, note)
 		require.Equal(t, hash, request.NoteHashOf(request.Memo(note)), note)

@@ -18,7 +18,7 @@ const wrapping = "\ufeff\"'`<>()[]“”„‘’«»"
 
 // Parse parses a pasted URI or its link. It tolerates surrounding white space, quotes and brackets, and any letter case
 // in the scheme. Otherwise it accepts only the output of [Request.String], so equal requests have equal URIs. It
-// refuses unknown parameters, because paying without honoring one could lose money.
+// refuses unknown parameters, because paying without honoring one could lose money. The error may wrap [ErrTruncated].
 func Parse(uri string) (Request, error) {
 	r, err := parse(uri)
 	if err != nil {
@@ -29,7 +29,9 @@ func Parse(uri string) (Request, error) {
 
 func parse(uri string) (r Request, err error) {
 	uri = strings.TrimFunc(uri, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(wrapping, c) })
-	uri = linkStart.ReplaceAllString(uri, "")
+	if uri, err = uriOfLink(uri); err != nil {
+		return r, err
+	}
 	if len(uri) > MaxLength {
 		return r, fmt.Errorf("it has %d bytes: it must be at most %d", len(uri), MaxLength)
 	}

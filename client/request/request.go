@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
+	"github.com/allegro-p2p/allegro/internal/printable"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -53,7 +53,8 @@ var keys = []string{keyNetwork, keyAsset, keyAmount, keyNote, keyExpires, keyPee
 // scheme starts every URI.
 const scheme = "allegro:"
 
-// String returns the canonical URI. [Parse] turns it back into r if r is valid, and fails otherwise.
+// String returns the canonical URI, which identifies the request. [Parse] turns it back into r if r is valid, and fails
+// otherwise. A URI that has lost its end can be another valid request, so prefer to give payers a [Link].
 func (r *Request) String() string {
 	var b strings.Builder
 	b.WriteString(scheme + r.Payee.Hex())
@@ -115,17 +116,19 @@ func (r *Request) check() error {
 	return nil
 }
 
-// checkNote refuses a note that is too long or has characters that could hide or disguise text on a screen.
-func checkNote(note string) error {
-	if len(note) > MaxNote {
-		return fmt.Errorf("note has %d bytes: it must be at most %d", len(note), MaxNote)
+func checkNote(note string) error { return checkText("note", note, MaxNote) }
+
+// checkText refuses a text that is too long or has characters that could hide or disguise text on a screen.
+func checkText(what, text string, maxBytes int) error {
+	if len(text) > maxBytes {
+		return fmt.Errorf("%s has %d bytes: it must be at most %d", what, len(text), maxBytes)
 	}
-	if !utf8.ValidString(note) {
-		return errors.New("note is not UTF-8")
+	if !utf8.ValidString(text) {
+		return errors.New(what + " is not UTF-8")
 	}
-	for _, c := range note {
-		if !unicode.IsPrint(c) {
-			return fmt.Errorf("note has the character %U, which is not printable: leave it out", c)
+	for _, c := range text {
+		if !printable.Rune(c) {
+			return fmt.Errorf("%s has the character %U, which is not printable: leave it out", what, c)
 		}
 	}
 	return nil

@@ -6,10 +6,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
@@ -34,6 +36,16 @@ type vectors struct {
 		Text string `json:"text"`
 		URI  string `json:"uri"` // the canonical form
 	} `json:"pasted"`
+	Links []struct {
+		URI       string `json:"uri"`
+		Page      string `json:"page"`
+		Since     int64  `json:"since"`
+		Link      string `json:"link"`
+		Shop      string `json:"shop"`
+		ReturnURL string `json:"return_url"`
+		Key       string `json:"key"` // the payee's
+		ShopLink  string `json:"shop_link"`
+	} `json:"links"`
 	Invalid []struct {
 		Name string `json:"name"`
 		URI  string `json:"uri"`
@@ -48,6 +60,7 @@ func readVectors(t testing.TB) (v vectors) {
 	require.NoError(t, json.Unmarshal(data, &v))
 	require.NotEmpty(t, v.Valid)
 	require.NotEmpty(t, v.Pasted)
+	require.NotEmpty(t, v.Links)
 	require.NotEmpty(t, v.Invalid)
 	return v
 }
@@ -88,7 +101,9 @@ func TestVectors(t *testing.T) {
 
 // Every valid request fits into MaxLength and into a QR code.
 func TestTheLongestRequestFits(t *testing.T) {
-	r := Request{Expires: maxExpires, Note: strings.Repeat("é", MaxNote/2)}
+	key, err := crypto.GenerateKey()
+	require.NoError(t, err)
+	r := Request{Payee: crypto.PubkeyToAddress(key.PublicKey), Expires: maxExpires, Note: strings.Repeat("é", MaxNote/2)}
 	r.Amount.Sub(new(uint256.Int).Lsh(uint256.NewInt(1), maxAmountBits), uint256.NewInt(1))
 	for i := range MaxPeers {
 		end := fmt.Sprintf("/udp/6553%d/quic-v1/p2p/12D3KooWJffCHfWKZJVSutW2VdijqWM3UqQzHBhwQwa6HT6NiApL", i)
@@ -99,6 +114,12 @@ func TestTheLongestRequestFits(t *testing.T) {
 	again, err := Parse(r.String())
 	require.NoError(t, err)
 	require.Equal(t, r, again)
+
+	const start, qrCapacity = "http://a/", 2953
+	shop := Shop{Name: strings.Repeat("&", maxShopName), ReturnURL: start + strings.Repeat("&", maxReturnURL-len(start))}
+	link, err := ShopLink(start+strings.Repeat("a", maxPage-len(start)), &r, time.Now(), shop, key)
+	require.NoError(t, err)
+	require.LessOrEqual(t, len(link), qrCapacity)
 }
 
 // The URI of an invalid Request does not parse.

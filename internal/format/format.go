@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
-	"unicode"
 
+	"github.com/allegro-p2p/allegro/internal/printable"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -54,21 +54,7 @@ func Number(v float64) string {
 
 // Printable escapes characters that could move a terminal's cursor or hide text. Use it for text from files and other
 // peers.
-func Printable(s string) string {
-	if !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return s
-	}
-	var b strings.Builder
-	for _, r := range s {
-		if unicode.IsPrint(r) {
-			b.WriteRune(r)
-		} else {
-			quoted := strconv.QuoteRuneToASCII(r)
-			b.WriteString(quoted[1 : len(quoted)-1])
-		}
-	}
-	return b.String()
-}
+func Printable(s string) string { return printable.Escape(s) }
 
 // ShortPeer abbreviates a peer ID to its last characters, because all IDs start alike.
 func ShortPeer(id string) string { return "…" + id[max(len(id)-6, 0):] }

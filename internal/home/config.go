@@ -68,6 +68,8 @@ type Client struct {
 	Account     netfile.Address `toml:"account" comment:"Account in keystore/ that sends and receives payments. The zero address means none."`
 	AllAccounts bool            `toml:"all_accounts" comment:"Also send and receive with all other accounts in keystore/, for example one account per customer."`
 	Page        string          `toml:"page" comment:"Public URL of an aggregator's page, such as https://pay.example. If set, payment requests include a link to it."`
+	ShopName    string          `toml:"shop_name" comment:"Name that the page shows to customers, up to 64 bytes. Links carry it with the account's signature."`
+	ReturnURL   string          `toml:"return_url" comment:"URL of the page's link back to the shop, such as https://shop.example/orders."`
 	MaxFee      string          `toml:"max_fee" comment:"Highest network fee that the wallet adds to one payment, in tokens. It refuses a payment that requires more."`
 }
 
@@ -248,6 +250,12 @@ func checkNode(key, rawURL string) error {
 func (c Client) check() error {
 	if _, err := netfile.ParseAmount(c.MaxFee, limitDecimals); err != nil {
 		return keyErrorf("client.max_fee", ": %w", err)
+	}
+	if err := (request.Shop{Name: c.ShopName}).Validate(); err != nil {
+		return keyErrorf("client.shop_name", ": %w", err)
+	}
+	if err := (request.Shop{ReturnURL: c.ReturnURL}).Validate(); err != nil {
+		return keyErrorf("client.return_url", ": %w", err)
 	}
 	if c.Page == "" {
 		return nil

@@ -30,6 +30,8 @@ var nonDefaults = map[string]string{
 	"chain.backups":                "http://192.0.2.1:8545,wss://node.example/other-key",
 	"validator.sponsor":            "0xa1f30c5e401c2e48ad6022eb617d8e43ed0ad5bc",
 	"client.account":               "0x17605184e34932acec2f404573fdfe7b831c54a9",
+	"client.shop_name":             "Café Zoë",
+	"client.return_url":            "https://shop.example/orders",
 	"client.page":                  "https://pay.example",
 	"client.max_fee":               "0.02",
 	"client.all_accounts":          "true",

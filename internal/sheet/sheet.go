@@ -11,7 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
-	"unicode"
+
+	"github.com/allegro-p2p/allegro/internal/printable"
 )
 
 // Cell is one value of a row. The zero value is empty.
@@ -31,16 +32,16 @@ var (
 	// more digits would be shown with an exponent.
 	plain = regexp.MustCompile(`^(\pL.*|0x[0-9a-fA-F]{40,}|[1-9][0-9]{0,10}|)$`)
 	// wordValue matches dates and booleans that begin with a letter.
-	wordValue = regexp.MustCompile(`(?i)^(true|false|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL*[-/., ]*[0-9][-/.,: 0-9]*) *$`)
+	wordValue = regexp.MustCompile(`(?i)^(true|false|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL*[-/.,\pZ]*[0-9][-/.,:\pZ0-9]*)\pZ*$`)
 	// inner matches the start of a formula that would appear if a spreadsheet split at the other separator.
-	inner = regexp.MustCompile(`([,;])([ "]*[-=+@＝＋－＠])`)
+	inner = regexp.MustCompile(`([,;])([\pZ\p{Cf}"]*[-=+@＝＋－＠])`)
 )
 
 // Text returns a cell for untrusted text. It inserts an apostrophe before anything that a spreadsheet would interpret,
 // and replaces unprintable characters with spaces.
 func Text(text string) Cell {
 	text = strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
+		if !printable.Rune(r) {
 			return ' '
 		}
 		return r

@@ -21,12 +21,13 @@ func written(t *testing.T, decimalComma bool, cells ...Cell) string {
 }
 
 func TestTextStaysText(t *testing.T) {
-	for _, text := range []string{"", "INV-7", "1001", "Müller", "請求書7", "May's order", "0x" + strings.Repeat("12", 20)} {
+	for _, text := range []string{"", "INV-7", "1001", "Müller", "請求書7", "n°\u00a07", "می\u200cخواهم", "May's order", "0x" + strings.Repeat("12", 20)} {
 		require.Equal(t, text, Text(text).value)
 	}
-	for _, text := range []string{"=1+1", "+1", "-1", "@SUM(A1)", " =1", "＝1", "007", "1E5", "2026-12", "1/2", "123456789012", "MAR-7", "true", "#N/A", "'a", "$5"} {
+	for _, text := range []string{"=1+1", "+1", "-1", "@SUM(A1)", " =1", "＝1", "\u3000=1", "MAR\u00a07", "007", "1E5", "2026-12", "1/2", "123456789012", "MAR-7", "true", "#N/A", "'a", "$5"} {
 		require.Equal(t, "'"+text, Text(text).value)
 	}
+	require.Equal(t, "a;'\u00a0\u200c=1", Text("a;\u00a0\u200c=1").value)
 }
 
 func TestSeparators(t *testing.T) {

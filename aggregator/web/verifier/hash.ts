@@ -5,7 +5,7 @@ export { sha256 };
 
 type Use =
   | 'committee' | 'lane' | 'noncekey' | 'tx' | 'leaf' | 'node' | 'batch' | 'head' | 'hello' | 'topic' | 'genesis' | 'foreign'
-  | 'restart' | 'offence' | 'digest' | 'network' | 'part' | 'proposal' | 'succession' | 'vaultkey';
+  | 'restart' | 'offence' | 'digest' | 'network' | 'part' | 'proposal' | 'succession' | 'vaultkey' | 'shop';
 
 /** H is the protocol's hash: SHA-256(byte(len(tag)) ‖ tag ‖ parts…), tag = allegro/v1/use. */
 export function H(use: Use, ...parts: Uint8Array[]): Uint8Array {

@@ -235,6 +235,16 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		require.ErrorIs(t, <-ended, context.Canceled)
 		return h.Config().Chain.Heads
 	}
+	linkHas := func(part string) probe {
+		return func(t *testing.T, h *home.Home) any {
+			h.Config().Client.Page = "https://pay.example"
+			c, stop := w.start(h, time.Now)
+			defer stop()
+			var doc api.PaymentRequest
+			require.NoError(t, c.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: time.Now().String(), Seconds: "0"}, &doc))
+			return strings.Contains(*doc.Link, part)
+		}
+	}
 	another := "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"
 	peer := p2p.IdentityFromSeed("peer").PeerID().String()
 	effects := map[string]struct {
@@ -265,6 +275,8 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			require.NoError(t, c.Post(t.Context(), api.RouteRequests, "", api.AskRequest{Amount: "1", Note: "for " + h.Config().Client.Page + ".", Seconds: "0"}, &probe))
 			return probe.Link == nil
 		}},
+		"client.shop_name":  {"Bob", linkHas("&shop=Bob&sig=")},
+		"client.return_url": {"https://shop.example", linkHas("&back=https://shop.example&sig=")},
 		"client.all_accounts": {"true", func(t *testing.T, h *home.Home) any {
 			_, err := h.NewAccount("secret", home.RandomKDF)
 			require.NoError(t, err)

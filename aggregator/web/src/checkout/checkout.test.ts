@@ -14,7 +14,7 @@ const request: PaymentRequest = { network: `0x${'ab'.repeat(32)}`, payee: `0x${'
 
 test('a link names its screen, and is read as its request', () => {
   const link = requestLink('https://pay.example/allegro/?run=1#/pay', request, 77);
-  assert.equal(link, `https://pay.example/allegro/#/request/77/${requestURI(request)}`);
+  assert.equal(link, `https://pay.example/allegro/?len=${requestURI(request).length}#/request/77/${requestURI(request)}`);
   assert.deepEqual(parseRoute(new URL(link).hash), { screen: 'request', request: requestURI(request), since: 77 });
   assert.deepEqual(parseRequest(link), request);
 });

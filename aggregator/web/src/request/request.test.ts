@@ -1,14 +1,20 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { fromHex } from '../../verifier/bytes.ts';
+import { H } from '../../verifier/hash.ts';
 import { noteHash } from '../../verifier/index.ts';
+import { signSecp256k1 } from '../../verifier/signature.ts';
+import { requestLink } from './link.ts';
 import { choosePeers } from './peers.ts';
 import { type Asked, refusal } from './refusal.ts';
 import { parseRequest, requestFault, requestURI, type PaymentRequest } from './request.ts';
+import { shopOf } from './shop.ts';
 
 interface Vectors {
   valid: { name: string; uri: string; network: string; payee: string; asset: string; amount: string; note: string; note_hash: string; expires: string; peers: string[] }[];
   pasted: { name: string; text: string; uri: string }[];
+  links: { uri: string; page: string; since: number; link: string; shop: string; return_url: string; key: string; shop_link: string }[];
   invalid: { name: string; uri: string; says: string }[];
 }
 
@@ -31,6 +37,43 @@ test('requests are read and written as the vectors have them', () => {
 test('what comes with pasting is no part of a request', () => {
   assert.ok(vectors.pasted.length > 0);
   for (const { name, text, uri } of vectors.pasted) assert.equal(requestURI(parseRequest(text)), uri, name);
+});
+
+test('links are written as in the vectors, and no prefix of one is a request', () => {
+  assert.ok(vectors.links.length > 0);
+  for (const want of vectors.links) {
+    const r = parseRequest(want.uri);
+    assert.equal(requestLink(want.page, r, want.since), want.link);
+    for (const text of [want.link, want.shop_link]) {
+      assert.deepEqual(parseRequest(text), r);
+      for (let n = 0; n < text.length; n++) assert.throws(() => parseRequest(text.slice(0, n)), Error, text.slice(0, n));
+    }
+  }
+});
+
+test('a shop is accepted only with the payee’s signature over its name, its URL and the request', () => {
+  for (const want of vectors.links) {
+    const r = parseRequest(want.uri);
+    const query = new URL(want.shop_link).search;
+    const shop = shopOf(`${query}&utm_source=mail`, r);
+    assert.deepEqual([shop.name, shop.returnURL?.href ?? ''], [want.shop, want.return_url]);
+    assert.deepEqual(shopOf(new URL(want.link).search, r), { name: '', returnURL: null });
+    assert.throws(() => shopOf(query, { ...r, amount: r.amount + 1n }), /signature/);
+    for (const [key, value] of [['shop', 'Bank'], ['back', 'https://other.example/'], ['sig', ''], ['sig', '!']] as const) {
+      const changed = new URLSearchParams(query);
+      changed.set(key, value);
+      assert.throws(() => shopOf(String(changed), r), /signature/, key);
+    }
+  }
+});
+
+test('a payee cannot sign a script as its return URL, or a name that disguises text', () => {
+  const { uri, key } = vectors.links[0] ?? assert.fail();
+  for (const [shop, back] of [['a', 'javascript:alert(1)'], ['a', 'https://bank.example@shop.example'], ['a\u202eb', ''], ['a'.repeat(65), '']] as const) {
+    const signature = signSecp256k1(H('shop', new TextEncoder().encode(`${shop}\n${back}\n${uri}`)), fromHex(`0x${key}`));
+    const query = new URLSearchParams({ shop, back, sig: Buffer.from(signature).toString('base64url') });
+    assert.throws(() => shopOf(String(query), parseRequest(uri)), /is not valid/);
+  }
 });
 
 test('what is no request is refused, by name if a key is not known', () => {

@@ -49,8 +49,13 @@ const LINK = /^https?:\/\/[^#]+#\/request\/\d+\//;
 
 /** Reads a URI, or the link to its page, as people paste it: with white space, quotes or brackets around it and its scheme in any letter case. An error says what is wrong with it. */
 export function parseRequest(pasted: string): PaymentRequest {
-  const uri = pasted.replace(WRAPPED, '').replace(LINK, '');
+  const text = pasted.replace(WRAPPED, '');
+  const link = LINK.exec(text)?.[0] ?? '';
+  const uri = text.slice(link.length);
   const size = new TextEncoder().encode(uri).length;
+  const stated = Number(/[?&]len=(\d+)/.exec(link)?.[1] ?? size); // links of earlier versions have no length
+  if (size < stated) throw new Error(`the link is incomplete: its request has ${size} of ${stated} bytes`);
+  if (size > stated) throw new Error(`the link's request has ${size} bytes instead of ${stated}: remove the text after it`);
   if (size > MAX_LENGTH) throw new Error(`it has ${size} bytes: it must be at most ${MAX_LENGTH}`);
   if (uri.slice(0, SCHEME.length).toLowerCase() !== SCHEME) throw new Error(`it does not start with ${SCHEME} and a payee`);
   const at = uri.indexOf('?');
@@ -109,7 +114,7 @@ export function noteFault(note: string): string | null {
   if (size > MAX_NOTE) return `note has ${size} bytes: it must be at most ${MAX_NOTE}`;
   for (const c of note) {
     if (/^\p{Cs}$/u.test(c)) return 'note is not UTF-8';
-    if (!/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(c)) {
+    if (!/^[\p{L}\p{M}\p{N}\p{P}\p{S}\p{Zs}\u180e\u200c]$|^\u200d$/u.test(c)) {
       return `note has the character U+${(c.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}, which is not printable: leave it out`;
     }
   }

@@ -3,13 +3,13 @@ package wallet
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"text/tabwriter"
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/format"
+	"github.com/allegro-p2p/allegro/internal/printable"
 )
 
 // OrdersCommand returns the command group orders.
@@ -125,7 +125,7 @@ func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
 func purposeText(o *api.Order) string {
 	switch {
 	case o.Request == nil && o.NoteText != nil:
-		return strconv.Quote(*o.NoteText) // quoted, so that a payer's note cannot imitate a paid request
+		return printable.Quote(*o.NoteText) // quoted, so that a payer's note cannot imitate a paid request
 	case o.Request == nil:
 		return "–"
 	case o.Request.Late:
