@@ -178,7 +178,7 @@ func (c *Client) Run(ctx context.Context) error {
 
 func (c *Client) run(ctx context.Context) error {
 	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
-		c.guard.awaitHistory, // runs at once, so that later payments of other signers do not count as history
+		c.guard.run, // runs at once, so that later payments of other signers do not count as history
 		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },
 		func(ctx context.Context) error { return c.notes.Run(ctx, c.node) },
 	)
@@ -268,7 +268,7 @@ func (c *Client) WaitReady(ctx context.Context) (err error) {
 	if _, err = c.node.Await(ctx, committee, reached); err != nil {
 		return err // names the missing validators
 	}
-	return c.guard.awaitHistory(ctx)
+	return c.guard.run(ctx)
 }
 
 // QC returns the QC that the client has assembled or received for a payment. It first verifies the encoded QC again,

@@ -18,7 +18,8 @@ import (
 var ErrRival = walletapi.ErrRival
 
 // signerGuard stops the wallet from paying from an account once another wallet has signed with the same key. Payments
-// that existed before the wallet started count as history and are tolerated. It is safe for concurrent use.
+// that existed before the wallet started count as history: they are tolerated, and the wallet adopts the pending ones.
+// It is safe for concurrent use.
 type signerGuard struct {
 	client *Client
 	source historySource
@@ -26,6 +27,8 @@ type signerGuard struct {
 	mu           sync.Mutex // guards the fields below
 	historyKnown bool
 	historyEnd   uint64                        // finalized block when the history became known; payments settled up to it are history
+	historyTime  uint64                        // chain time of that block
+	uncertified  []fastpay.ID                  // payments of the history that have yet to be adopted
 	added        map[common.Address]bool       // added accounts whose history is not known yet
 	accepted     map[fastpay.ID]bool           // other wallets' payments that were pending at that time, or that the owner has acknowledged
 	version      uint64                        // Board version of the last scan
@@ -120,7 +123,7 @@ func (r *signerGuard) awaitHistoryOf(ctx context.Context, account common.Address
 	r.client.replica.Read(func(b *fastpay.Board) {
 		for _, id := range b.Account(account, b.Len()) {
 			if i, held := b.Item(id); held && r.foreign(i) {
-				r.accepted[id] = true
+				r.accept(i)
 			}
 		}
 	})
@@ -130,14 +133,75 @@ func (r *signerGuard) awaitHistoryOf(ctx context.Context, account common.Address
 // acceptKnown treats all payments that are known now as history. The caller holds mu.
 func (r *signerGuard) acceptKnown() {
 	r.client.replica.Read(func(b *fastpay.Board) {
-		r.historyEnd = b.Finalized().Number
+		r.historyEnd, r.historyTime = b.Finalized().Number, b.Finalized().Time
 		b.Changes(0, func(i fastpay.Item) {
 			if r.foreign(i) {
-				r.accepted[i.ID()] = true
+				r.accept(i)
 			}
 		})
 		r.version = b.Version()
 	})
+}
+
+// accept treats a payment as history. The caller holds mu.
+func (r *signerGuard) accept(i fastpay.Item) {
+	r.accepted[i.ID()] = true
+	if _, used := i.Landed(); !used && !i.Proved() {
+		r.uncertified = append(r.uncertified, i.ID())
+	}
+}
+
+// run waits for the history and adopts its pending payments.
+func (r *signerGuard) run(ctx context.Context) error {
+	if err := r.awaitHistory(ctx); err != nil {
+		return err
+	}
+	return r.adoptPending(ctx)
+}
+
+// adoptPending continues the uncertified payments of the history as if this wallet had signed them.
+func (r *signerGuard) adoptPending(ctx context.Context) error {
+	if len(r.toAdopt(0)) == 0 {
+		return nil
+	}
+	turn, err := r.client.planner.Take(ctx)
+	if err != nil {
+		return err
+	}
+	defer turn.Release()
+	ids := r.toAdopt(0) // another call may have had the turn first
+	adopted, err := turn.Adopt(ctx, ids)
+	r.client.sender.Add(adopted, false)
+	if err == nil {
+		r.toAdopt(len(ids))
+	}
+	return err
+}
+
+// toAdopt drops the first payments that wait for adoption, and returns the others.
+func (r *signerGuard) toAdopt(done int) []fastpay.ID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.uncertified = r.uncertified[done:]
+	return r.uncertified
+}
+
+// lateHistory reports whether a foreign payment belongs to the history although no quorum has reported it. That is so
+// for a predecessor of a payment of the history, and for an old payment for which only other validators have
+// voted. The caller holds mu.
+func (r *signerGuard) lateHistory(b *fastpay.Board, i fastpay.Item) bool {
+	if !i.Proved() && i.Votes() > 0 && r.client.planner.PlannedBefore(i.Tx(), r.historyTime) {
+		return true
+	}
+	id := i.ID()
+	for _, next := range b.LaneFrom(i.Tx().LaneID(), i.Tx().Seq()+1, b.Len()) {
+		if tx, _ := b.Tx(next); tx.Envelope().Prev == id {
+			if id = next; r.accepted[id] {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // foreign reports whether a payment comes from one of the accounts, was not made by this wallet, and is not history.
@@ -155,8 +219,15 @@ func (r *signerGuard) check(account common.Address) error {
 	defer r.mu.Unlock()
 	detected := make(map[common.Address]fastpay.ID)
 	r.client.replica.Read(func(b *fastpay.Board) {
+		if !r.historyKnown {
+			return // the payments that arrive now are the history
+		}
 		b.Changes(r.version, func(i fastpay.Item) {
-			if from := i.Tx().Sender(); r.foreign(i) && r.found[from] == (fastpay.ID{}) {
+			switch from := i.Tx().Sender(); {
+			case !r.foreign(i) || r.found[from] != (fastpay.ID{}):
+			case r.lateHistory(b, i):
+				r.accept(i)
+			default:
 				detected[from] = i.ID()
 			}
 		})
@@ -211,17 +282,13 @@ func (c *Client) Resume(account common.Address) error {
 	if err := c.checkAccount(account); err != nil {
 		return err
 	}
-	w := c.cfg.Store.NewWrite()
-	if err := w.Delete(otherSignerKey(account)); err != nil {
-		return err
-	}
 	r := c.guard
 	if err := r.check(account); err != nil && !errors.Is(err, ErrRival) {
 		return err // the scan first records the findings for other accounts, which acceptKnown would hide
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := c.cfg.Store.Commit(w, true); err != nil {
+	if err := c.cfg.Store.Put(map[string][]byte{string(otherSignerKey(account)): nil}, true); err != nil {
 		return err
 	}
 	r.acceptKnown()

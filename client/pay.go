@@ -9,7 +9,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/planner"
-	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -44,7 +43,8 @@ var ErrUnknownAccount = walletapi.ErrUnknownAccount
 // account and asset depends on the previous one.
 //
 // The first payment of a run waits until a quorum of validators has reported what the accounts have signed so far,
-// because the store may be an outdated copy. [ErrRival] means that another wallet pays from the account.
+// because the store may be an outdated copy, and follows those that are still pending. [ErrRival] means that another
+// wallet pays from the account.
 //
 // If the network has fees, the account is debited the amount plus the fee, which is at most [Config.MaxFee].
 //
@@ -66,13 +66,17 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (_ fastpay.
 	}
 	start := c.cfg.Now()
 	tx, err := c.sign(ctx, w, o, key)
-	// The funds may seem insufficient because an incoming payment, or one of its dependencies, has not arrived.
-	for _, fetch := range []func(context.Context, replica.Network, common.Address) error{c.replica.CompleteCredits, c.replica.FetchAccount} {
-		if !errors.Is(err, fastpay.InsufficientFunds) || !o.Parents.Auto {
+	// The refusal may be due to a payment, a dependency of one, or a block that has not arrived.
+	for _, fetch := range []func() error{
+		func() error { return c.replica.CompleteCredits(ctx, c.node, o.From) },
+		func() error { return c.replica.FetchAccount(ctx, c.node, o.From) },
+		func() error { return c.awaitChainBriefly(ctx) },
+	} {
+		if !errors.Is(err, fastpay.InsufficientFunds) && !errors.Is(err, fastpay.ErrLaneGap) {
 			break
 		}
-		if ferr := fetch(ctx, c.node, o.From); ferr != nil {
-			logger.Debugw("fetching payments to the account failed", "error", ferr)
+		if ferr := fetch(); ferr != nil {
+			logger.Debugw("updating the account's funds failed", "error", ferr)
 		}
 		tx, err = c.sign(ctx, w, o, key)
 	}
@@ -108,7 +112,7 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 	}
 	defer func() { <-w.lock }()
 	if !c.guard.ready(o.From) {
-		if _, _, err := c.plan(ctx, w, o); err != nil {
+		if _, _, err := c.plan(ctx, w, o); err != nil && !errors.Is(err, fastpay.ErrLaneGap) {
 			return nil, err // no need to wait for the history if the order is invalid anyway
 		}
 		if err := c.guard.awaitHistoryOf(ctx, o.From); err != nil {
@@ -120,6 +124,9 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 			return nil, err
 		}
 		if err := c.guard.check(o.From); err != nil {
+			return nil, err
+		}
+		if err := c.guard.adoptPending(ctx); err != nil {
 			return nil, err
 		}
 		tx, at, err := c.plan(ctx, w, o)
@@ -207,22 +214,4 @@ func (c *Client) send(txs []*fastpay.Tx) {
 		}
 		c.sender.Add(sent, err == nil)
 	}
-}
-
-// Funds returns what an account holds and can spend of an asset, based on the pinned finalized block and the payments
-// that this client holds. The result is complete for the client's own accounts. For other accounts it covers only the
-// payments that the client has received.
-func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (_ fastpay.Funds, _ fastpay.Block, err error) {
-	ctx, finish := c.untilClosed(ctx)
-	defer finish(&err)
-	if err := c.replica.CompleteCredits(ctx, c.node, owner); err != nil && ctx.Err() == nil {
-		logger.Debugw("fetching the dependencies of incoming payments failed", "error", err)
-	}
-	turn, err := c.planner.Take(ctx)
-	if err != nil {
-		return fastpay.Funds{}, fastpay.Block{}, fmt.Errorf("reading funds: %w", err)
-	}
-	defer turn.Release()
-	funds, err := turn.Funds(ctx, owner, asset)
-	return funds.Funds, funds.Block, err
 }

@@ -2,6 +2,7 @@ package fastpay
 
 import (
 	"cmp"
+	"errors"
 	"math/big"
 	"slices"
 
@@ -21,6 +22,8 @@ type Funds struct {
 	Exiting        bool // the owner has asked to exit the vault, so nothing is spendable
 	// Fees are the committee's fees. Spendable has to cover the fee as well as the amount.
 	Fees Fees
+	// Outside is the balance outside the vault, which no payment can spend. It is nil unless the caller has read it.
+	Outside *uint256.Int
 }
 
 // Plan gives the slot of an account's next payment and the credits that fund it.
@@ -32,6 +35,10 @@ type Plan struct {
 	Expiry  uint64 // the latest valid_before that the credits allow; 0 if there is no limit
 	Funds   Funds
 }
+
+// ErrLaneGap means that an account has signed a payment that this peer lacks, so the next one cannot be planned until
+// that is fetched or executed. The error also wraps [TemporaryUnavailable].
+var ErrLaneGap = errors.New("an earlier payment of the account is not known here")
 
 // Plan finds the next slot of a lane and the credits to cite for amount, which includes the fee. It cites none if the
 // balance covers the amount, and otherwise as few as possible. If amount is nil, it finds only the slot and the Funds.
@@ -152,11 +159,14 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 		return Plan{Seq: account.Nonce, Prev: lane.lane.Restart(account.Nonce, now), Restart: now}, nil, nil
 	}
 	top := l.topOf(e, lane, g, account.Nonce)
-	if top == nil {
-		return plan, nil, nil
+	if top != nil {
+		plan.Seq, plan.Prev = top.tx.env.Seq+1, top.tx.id
 	}
-	plan.Seq, plan.Prev = top.tx.env.Seq+1, top.tx.id
-	if top.path.expiry() <= now {
+	if plan.Seq < g.top() && lane.position(plan.Seq, g.restart, l.committee) == nil {
+		// A payment for this slot would conflict with the one that the later payments follow.
+		return plan, top, Errorf("%w: %w: seq %d precedes a pending payment that expires at %v", TemporaryUnavailable, ErrLaneGap, plan.Seq, ChainTime("until", last))
+	}
+	if top != nil && top.path.expiry() <= now {
 		return plan, top, Errorf("%w: an earlier payment expired without executing: the account can pay again when its last pending payment expires at %v (now %d)",
 			TemporaryUnavailable, ChainTime("until", last), ChainTime("now", now))
 	}

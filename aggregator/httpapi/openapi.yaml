@@ -820,7 +820,7 @@ components:
         asset: {$ref: '#/components/schemas/Address'}
         symbol: {type: string}
         decimals: {type: integer, minimum: 0}
-        confirmed: {$ref: '#/components/schemas/Decimal', description: 'Balance on the chain'}
+        confirmed: {$ref: '#/components/schemas/Decimal', description: 'Balance on the chain, or in the vault if the network has one'}
         certified_in: {$ref: '#/components/schemas/Decimal', description: 'Pending credits with a QC'}
         certified_out: {$ref: '#/components/schemas/Decimal', description: 'Pending payments of the account, with their fees'}
         spendable: {$ref: '#/components/schemas/SignedDecimal', description: 'Most that the next payment can spend, including its fee'}
@@ -829,6 +829,7 @@ components:
         nonce: {$ref: '#/components/schemas/Decimal', description: 'Next nonce of the account''s lane on the chain'}
         fee: {$ref: '#/components/schemas/Decimal', description: 'Fee for every payment. Omitted if 0'}
         surcharge: {$ref: '#/components/schemas/Decimal', description: 'Additional fee for a payment that creates state on the chain. Omitted if 0'}
+        outside: {$ref: '#/components/schemas/Decimal', description: 'Balance outside the vault. Omitted in a network without a vault'}
         exiting: {const: true, description: 'Present only while an exit from the vault is pending; nothing is spendable then'}
     Received:
       type: object

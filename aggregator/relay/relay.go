@@ -73,14 +73,9 @@ func (r *Relay) Follow(block fastpay.Block, step tx76.Progress, seen time.Time) 
 	r.planner.Follow(block, step, seen)
 }
 
-// Funds returns an account's confirmed and spendable balance of an asset.
+// Funds returns an account's balance of an asset; see [planner.Planner.Balance].
 func (r *Relay) Funds(ctx context.Context, owner, asset common.Address) (planner.Funds, error) {
-	turn, err := r.planner.Take(ctx)
-	if err != nil {
-		return planner.Funds{}, err
-	}
-	defer turn.Release()
-	return turn.Funds(ctx, owner, asset)
+	return r.planner.Balance(ctx, owner, asset)
 }
 
 // Plan returns the envelope of an account's next payment, for its wallet to sign, and the account's funds. If no
@@ -101,8 +96,8 @@ func (r *Relay) Plan(ctx context.Context, from common.Address, o planner.Order) 
 
 func (r *Relay) next(ctx context.Context, from common.Address, o planner.Order) (fastpay.Envelope, fastpay.Funds, error) {
 	env, funds, err := r.plan(ctx, from, o)
-	if errors.Is(err, fastpay.InsufficientFunds) && o.Parents.Auto {
-		// Gossip may have lost the incoming payment that would fund this one.
+	if errors.Is(err, fastpay.InsufficientFunds) && o.Parents.Auto || errors.Is(err, fastpay.ErrLaneGap) {
+		// Gossip may have lost the incoming payment that would fund this one, or a predecessor.
 		if ferr := r.cfg.Replica.FetchAccount(ctx, r.cfg.Node, from); ferr != nil {
 			logger.Debugw("fetching an account's payments failed", "error", ferr)
 		}

@@ -38,6 +38,7 @@ type Wallet interface {
 	Address() common.Address
 	Accounts() []common.Address
 	AddAccounts(keys ...*ecdsa.PrivateKey) error
+	Balance(ctx context.Context, owner, asset common.Address) (planner.Funds, error)
 	Rival(account common.Address) (id fastpay.ID, found bool)
 	Resume(account common.Address) error
 	Pay(ctx context.Context, o planner.Order) (fastpay.ID, error)

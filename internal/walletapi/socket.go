@@ -54,35 +54,8 @@ func (s socketAPI) showBalance(ctx context.Context, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	asset, err := s.server.File.AssetNamed(r.URL.Query().Get("asset"))
-	if err != nil {
-		return nil, invalid(err)
-	}
-	// The account may belong to another wallet, in which case this one has received few of its payments.
-	if err := s.wallet.Replica().FetchAccount(ctx, s.wallet.Node(), owner); err != nil {
-		logger.Debugw("fetching an account's payments failed", "error", err)
-	}
-	funds, at, err := s.wallet.Funds(ctx, owner, common.Address(asset.Address))
-	if err != nil {
-		return nil, s.server.ExplainTimeout(err, "the balance could not be read")
-	}
-	doc := document.BalanceOf(owner, &asset, &funds, at.Number)
-	if s.server.File.Chain.Lane == netfile.VaultLane {
-		outside, err := s.server.Peer.Chain.BalanceAt(ctx, at.Number, at.Hash, common.Address(asset.Address), owner)
-		if err != nil {
-			return nil, s.server.ExplainTimeout(err, "the balance outside the vault could not be read")
-		}
-		doc.Outside = outside.Dec()
-	}
-	return doc, nil
-}
-
-func (s socketAPI) accounts() api.Accounts {
-	doc := api.Accounts{Schema: api.AccountsSchema}
-	for _, a := range s.wallet.Accounts() {
-		doc.Accounts = append(doc.Accounts, netfile.Address(a))
-	}
-	return doc
+	doc, err := s.balance(ctx, owner, r.URL.Query().Get("asset"))
+	return doc, s.server.ExplainTimeout(err, "the balance could not be read")
 }
 
 // useAccounts loads accounts that were added to the home directory after the client started.

@@ -19,5 +19,8 @@ func BalanceOf(owner common.Address, asset *netfile.Asset, f *fastpay.Funds, hei
 	if !f.Fees.IsZero() {
 		b.Fee, b.Surcharge = f.Fees.Base.Dec(), f.Fees.Surcharge.Dec()
 	}
+	if f.Outside != nil {
+		b.Outside = f.Outside.Dec()
+	}
 	return b
 }

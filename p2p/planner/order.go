@@ -221,8 +221,7 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 			"payments resume when its operators have chosen one (allegro committee propose)",
 			fastpay.TemporaryUnavailable, fastpay.ChainTime("end", end), fastpay.ChainTime("now", now))
 	}
-	life := min(max(rules.DefaultLife(), rules.MinSettle()+clockSlack), rules.MaxLife()-clockSlack)
-	expiry := min(now+life, end, t.planner.snap.Block().Time+rules.MaxLife()-clockSlack)
+	expiry := min(now+lifetime(rules), end, t.planner.snap.Block().Time+rules.MaxLife()-clockSlack)
 	if plan.Expiry > 0 {
 		expiry = min(expiry, plan.Expiry)
 	}
@@ -231,6 +230,11 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 			fastpay.TemporaryUnavailable, fastpay.ChainTime("until", expiry))
 	}
 	return expiry, nil
+}
+
+// lifetime returns the default lifetime of a payment, in seconds.
+func lifetime(rules *fastpay.Rules) uint64 {
+	return min(max(rules.DefaultLife(), rules.MinSettle()+clockSlack), rules.MaxLife()-clockSlack)
 }
 
 // Bridge calls plan again after each change of the replica, for as long as it fails with [ErrRelieved]. Callers thus

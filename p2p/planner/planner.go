@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -27,12 +28,15 @@ type Config struct {
 
 // Planner tracks one peer's view of the funds that accounts may spend. Its methods are safe for concurrent use.
 type Planner struct {
-	cfg   Config
-	exits ExitReader
+	cfg     Config
+	exits   ExitReader
+	outside outsideBalances
 
-	mu       sync.Mutex    // guards next
-	next     *pendingBlock // the block for the next turn; nil if there is no newer one
-	pinned   chan struct{} // closed when the first block is pinned
+	mu       sync.Mutex     // guards next and height
+	height   uint64         // of the newest pinned block
+	moved    wake.Broadcast // a block was pinned
+	next     *pendingBlock  // the block for the next turn; nil if there is no newer one
+	pinned   chan struct{}  // closed when the first block is pinned
 	firstPin sync.Once
 
 	// turn guards the fields below. It is a channel, not a mutex, because its holder may call the chain node and
@@ -53,7 +57,8 @@ type pendingBlock struct {
 
 // New returns a Planner that has no promises and no pinned block. See also [Planner.Err].
 func New(cfg Config) *Planner {
-	p := &Planner{cfg: cfg, exits: exitReader(cfg), turn: make(chan struct{}, 1), pinned: make(chan struct{})}
+	p := &Planner{cfg: cfg, turn: make(chan struct{}, 1), pinned: make(chan struct{})}
+	p.selectReaders()
 	cfg.Replica.Read(func(b *fastpay.Board) { p.board = b })
 	return p
 }
@@ -93,6 +98,25 @@ func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time
 		p.next.step, p.next.forget = tx76.Progress{}, true
 	}
 	p.firstPin.Do(func() { close(p.pinned) })
+	p.height = max(p.height, block.Number)
+	p.moved.Notify()
+}
+
+// AwaitBlock waits until the block with the given number, or a later one, is pinned.
+func (p *Planner) AwaitBlock(ctx context.Context, number uint64) error {
+	for {
+		p.mu.Lock()
+		height, moved := p.height, p.moved.Next()
+		p.mu.Unlock()
+		if height >= number {
+			return nil
+		}
+		select {
+		case <-moved:
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for finalized block %d at block %d: %w", number, height, ctx.Err())
+		}
+	}
 }
 
 // advance moves to the newest pinned block. The caller holds the turn.

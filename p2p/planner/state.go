@@ -6,13 +6,15 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
 
 // Chain reads the state that decisions need from the peer's own chain node, at the block with the given number and
-// hash. Its methods are never called concurrently. In a vault network it must also implement [ExitReader].
+// hash. Its methods are never called concurrently. In a vault network it must also implement [ExitReader], and should
+// implement [replica.BalanceReader], which may be called concurrently, for [Planner.Balance].
 type Chain interface {
 	// AccountAt reads a lane's balance, its next nonce, and the outcome of the previous nonce, which is nil at nonce 0.
 	AccountAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address, nonceKey uint256.Int) (balance uint256.Int, nonce uint64, last *tx76.Outcome, err error)
@@ -34,15 +36,17 @@ func (n noExits) ExitingAt(context.Context, uint64, common.Hash, common.Address,
 	return false, n.err
 }
 
-// exitReader selects the ExitReader for the kind of network.
-func exitReader(cfg Config) ExitReader {
-	if cfg.Rules.LaneKind() != fastpay.VaultLane {
-		return noExits{}
+// selectReaders resolves the capabilities of the chain that the kind of network uses.
+func (p *Planner) selectReaders() {
+	p.exits = noExits{}
+	if p.cfg.Rules.LaneKind() != fastpay.VaultLane {
+		return
 	}
-	if reader, ok := cfg.Chain.(ExitReader); ok {
-		return reader
+	p.outside.chain, _ = p.cfg.Chain.(replica.BalanceReader)
+	var ok bool
+	if p.exits, ok = p.cfg.Chain.(ExitReader); !ok {
+		p.exits = noExits{fmt.Errorf("a vault network requires a chain with the method ExitingAt (planner.ExitReader), which %T lacks", p.cfg.Chain)}
 	}
-	return noExits{fmt.Errorf("a vault network requires a chain with the method ExitingAt (planner.ExitReader), which %T lacks", cfg.Chain)}
 }
 
 // Err returns an error that names the missing method if the configured chain lacks a capability that the network

@@ -263,8 +263,7 @@ func TestPlanVectors(t *testing.T) {
 		{"a rejected payment blocks the lane", "", 1, func(b builder) { b.paid(fastpay.StageRejected, 1, 1_300, nil) }, wait},
 		{"the payment before a certified one is unknown", "", 1, func(b builder) {
 			b.paid(certified, 1, 1_500, b.sign(payer, payee, 2, 1_500, nil))
-			b.PageRefusal = fastpay.TemporaryUnavailable
-		}, first},
+		}, wait},
 		{"the last executed payment is unknown", "", 1, func(b builder) {
 			b.Accounts[b.From] = accountVector{100, 3, fastpay.ID{7}}
 			b.PageRefusal = fastpay.TemporaryUnavailable

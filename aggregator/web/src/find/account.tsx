@@ -26,10 +26,12 @@ export function Account({ address, paging }: { address: string; paging: Paging }
               {balances?.map((b) => (
                 <Card key={b.asset} title={`Balance in ${b.symbol}`} aside={<span class="count">as of block {b.height}</span>}>
                   <Facts>
-                    <Fact name="Can spend"><Money units={BigInt(b.spendable_in_all ?? b.spendable)} asset={b.asset} /></Fact>
-                    <Fact name="On the chain"><Money units={BigInt(b.confirmed)} asset={b.asset} /></Fact>
+                    <Fact name="Can spend"><Money units={BigInt(b.spendable)} asset={b.asset} />{b.exiting && ' (an exit from the vault is pending)'}</Fact>
+                    {(b.spendable_in_all ?? b.spendable) !== b.spendable && <Fact name="In several payments"><Money units={BigInt(b.spendable_in_all)} asset={b.asset} /></Fact>}
+                    <Fact name={b.outside === undefined ? 'On the chain' : 'In the vault'}><Money units={BigInt(b.confirmed)} asset={b.asset} /></Fact>
                     <Fact name="Certified, coming in"><Money units={BigInt(b.certified_in)} asset={b.asset} /></Fact>
                     <Fact name="Certified, going out"><Money units={BigInt(b.certified_out)} asset={b.asset} /></Fact>
+                    {b.outside !== undefined && <Fact name="Outside the vault"><Money units={BigInt(b.outside)} asset={b.asset} /></Fact>}
                     {b.fee !== undefined && <Fact name="Fee per payment"><Money units={BigInt(b.fee)} asset={b.asset} /> to <Money units={BigInt(b.fee) + BigInt(b.surcharge ?? 0)} asset={b.asset} /></Fact>}
                   </Facts>
                 </Card>
