@@ -200,6 +200,28 @@ paths:
           content:
             application/json: {schema: {$ref: '#/components/schemas/Received'}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/accounts/{address}/invoice:
+    get:
+      operationId: getInvoiceStatus
+      tags: [payments]
+      summary: Returns the state of a payment request to an account
+      description: |
+        The state is derived as in the payee's wallet, from the payments, ordinary transfers and refunds that have the note.
+        A payment counts from its QC on, and a transfer from its final block on. The response carries no proof.
+      parameters:
+        - {$ref: '#/components/parameters/AddressPath'}
+        - {name: asset, in: query, required: true, description: Symbol or address., schema: {type: string}}
+        - {name: amount, in: query, required: true, description: The requested token units., schema: {type: string}}
+        - {name: note, in: query, description: The text of the request's note., schema: {type: string}}
+        - {name: payment, in: query, description: 'For a request without a note, the tx id of its payment.', schema: {type: string}}
+        - {name: since, in: query, required: true, description: 'Earlier money is ignored: a date in UTC, or a date and time with its zone.', schema: {type: string}}
+        - {name: expires, in: query, description: 'The request''s expiry, in the same form.', schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json: {schema: {$ref: '#/components/schemas/InvoiceStatus'}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/chain/head:
     get:
       operationId: getHead
@@ -840,6 +862,35 @@ components:
         finalized: {$ref: '#/components/schemas/Decimal', description: Token units in final blocks}
         included: {$ref: '#/components/schemas/Decimal', description: Token units in blocks that are not final yet}
         complete: {type: boolean, description: False while there are more blocks to read}
+    InvoiceStatus:
+      type: object
+      additionalProperties: false
+      description: Amounts are token units
+      required: [schema, state, paid, pending, refunded, open, due, excess, entries, complete, problem]
+      properties:
+        schema: {const: allegro.invoice-status/v1}
+        state: {enum: [open, part_paid, paid, part_refunded, refunded, expired]}
+        paid: {$ref: '#/components/schemas/Decimal'}
+        pending: {$ref: '#/components/schemas/Decimal', description: 'Payments without a QC, and transfers that are not final'}
+        refunded: {$ref: '#/components/schemas/Decimal'}
+        open: {$ref: '#/components/schemas/Decimal', description: The amount that the payee has yet to receive}
+        due: {$ref: '#/components/schemas/Decimal', description: 'The amount to ask for: open minus pending'}
+        excess: {$ref: '#/components/schemas/Decimal', description: The amount that the payee keeps beyond the requested one}
+        entries: {type: array, items: {$ref: '#/components/schemas/InvoiceEntry'}, description: Oldest first}
+        complete: {type: boolean, description: False if entries may be missing}
+        problem: {$ref: '#/components/schemas/TextOrNull', description: 'Why it is incomplete; null if repeating the call continues reading'}
+    InvoiceEntry:
+      type: object
+      additionalProperties: false
+      required: [kind, outcome, id, amount, fee, stage, unix_micros]
+      properties:
+        kind: {enum: [payment, transfer, refund]}
+        outcome: {enum: [counted, pending, failed]}
+        id: {$ref: '#/components/schemas/Hash', description: 'The tx id, or the hash of a transfer''s transaction'}
+        amount: {$ref: '#/components/schemas/Decimal', description: 'Beyond 24 transfers, the smallest are added to their neighbors'}
+        fee: {$ref: '#/components/schemas/Decimal'}
+        stage: {oneOf: [{$ref: '#/components/schemas/Stage'}, {type: 'null'}]}
+        unix_micros: {$ref: '#/components/schemas/Decimal'}
     ChainHead:
       type: object
       additionalProperties: false

@@ -90,6 +90,11 @@ func TestEveryRouteAnswersAsDocumented(t *testing.T) {
 		for _, query := range []string{"asset=pathUSD&since=1970-01-01&memo=INV-7", "asset=pathUSD&memo=" + id, "asset=gold&since=1970-01-01&memo=" + id} {
 			requireError(t, w.get(received+query), http.StatusBadRequest, httpapi.BadRequest)
 		}
+		invoice := base + "/accounts/" + w.address("carol").Hex() + "/invoice?asset=pathUSD&since=1970-01-01"
+		require.Equal(t, "paid", into[invoiceStatus](t, w.get(invoice+"&amount=1&payment="+id)).State)
+		for _, query := range []string{"", "&amount=", "&amount=0", "&amount=NaN", "&amount=1&expires=", "&amount=1&note=a&payment=" + id} {
+			requireError(t, w.get(invoice+query), http.StatusBadRequest, httpapi.BadRequest)
+		}
 		w.demo.play = playEverything
 		played := w.do(http.MethodPost, base+"/demo/chained-flow", "", nil)
 		require.Equal(t, http.StatusOK, played.StatusCode)

@@ -28,6 +28,8 @@ type Received struct {
 // ReceivedSchema names the format of Received.
 const ReceivedSchema = "allegro.received/v1"
 
+const transfersUnread = "the aggregator cannot read transfers from its chain node"
+
 func (s *Server) serveReceived(ctx context.Context, r *http.Request) (any, error) {
 	if s.received == nil {
 		return nil, &Error{Status: http.StatusNotFound, Code: NotFound, Message: "this aggregator does not read transfers"}
@@ -38,10 +40,6 @@ func (s *Server) serveReceived(ctx context.Context, r *http.Request) (any, error
 	}
 	var finalized, latest fastpay.Block
 	s.cfg.Chain.Read(func(b *fastpay.Board) { finalized, latest = b.Finalized(), b.Latest() })
-	unread := &Error{Status: http.StatusServiceUnavailable, Code: NotReady, Message: "the aggregator cannot read transfers from its chain node", Hint: "see /readyz"}
-	if finalized.Hash == (common.Hash{}) {
-		return nil, unread
-	}
 	sum, err := s.received.Sum(ctx, q, finalized, latest)
 	switch {
 	case errors.Is(err, received.ErrBusy):
@@ -50,7 +48,7 @@ func (s *Server) serveReceived(ctx context.Context, r *http.Request) (any, error
 		return nil, &Error{Status: http.StatusNotFound, Code: NotFound, Message: err.Error(), Hint: "ask the payee"}
 	case err != nil:
 		logger.Debugw("reading transfers", "error", err)
-		return nil, unread
+		return nil, &Error{Status: http.StatusServiceUnavailable, Code: NotReady, Message: transfersUnread, Hint: "see /readyz"}
 	}
 	return Received{Schema: ReceivedSchema, Finalized: sum.Finalized.Dec(), Included: sum.Included.Dec(), Complete: sum.Complete}, nil
 }

@@ -32,6 +32,7 @@ func (s *Server) routes() *http.ServeMux {
 	get("/payments/{id}/qc", s.serveQC, "depth")
 	get("/accounts/{address}", s.serveAccount)
 	get("/accounts/{address}/received", s.serveReceived, "asset", "memo", "since")
+	get("/accounts/{address}/invoice", s.serveInvoice, "asset", "amount", "note", "payment", "since", "expires")
 	get("/committee", s.serveCommittee)
 	get("/network", s.serveNetwork)
 	get("/health", s.serveConditions)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/allegro-p2p/allegro/aggregator/internal/checkout"
 	"github.com/allegro-p2p/allegro/aggregator/internal/received"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
@@ -33,7 +34,7 @@ type Config struct {
 	Describer *document.Describer
 	// Health returns the aggregator's health conditions. If nil, only the archive and the chain are checked.
 	Health func() []health.Condition
-	// Transfers provides ordinary transfers. If nil, their route returns 404.
+	// Transfers provides ordinary transfers. If nil, their route returns 404, and invoices are incomplete.
 	Transfers Transfers
 	// Demo replays the demo scene. It is nil outside a demo.
 	Demo Demo
@@ -81,6 +82,7 @@ type Server struct {
 	playing chan struct{} // holds a token while a scene runs
 	kit     *httpkit.Kit
 
+	checkout   *checkout.Reader
 	received   *received.Counter // nil without Config.Transfers
 	rememberer Rememberer        // nil if Config.Relay lacks the capability
 	vaultDemo  VaultDemo         // nil if Config.Demo lacks the capability
@@ -117,11 +119,14 @@ func New(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("http: %w", err)
 	}
 	s.metrics = newMetrics(cfg.Registerer)
+	var transfers checkout.Transfers = noTransfers{}
 	if cfg.Transfers != nil {
 		if s.received, err = received.NewCounter(cfg.Transfers, cfg.Rules); err != nil {
 			return nil, fmt.Errorf("http: %w", err)
 		}
+		transfers = s.received
 	}
+	s.checkout = checkout.NewReader(archiveSearch{cfg.Archive}, transfers)
 	return s, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/allegro-p2p/allegro/client/request"
+	"github.com/allegro-p2p/allegro/internal/invoice"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
 )
@@ -16,6 +17,9 @@ func TestAMemoNamesItsNote(t *testing.T) {
 		require.Equal(t, len(note) > 32, request.Memo(note) == hash, note)
 		require.Equal(t, hash, request.NoteHashOf(request.Memo(note)), note)
 		require.Equal(t, hash, request.NoteHashOf(hash), note)
+		for _, memo := range invoice.Memos(note) {
+			require.Equal(t, hash, request.NoteHashOf(memo), note)
+		}
 	}
 	require.Equal(t, common.Hash{'A', '7'}, request.Memo("A7"))
 	require.Equal(t, request.NoteHashOf(common.Hash{'A', '7'}), request.NoteHashOf(common.Hash{30: 'A', '7'}))

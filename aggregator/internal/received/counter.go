@@ -3,6 +3,7 @@ package received
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -13,7 +14,7 @@ import (
 )
 
 const (
-	// maxQueries is the number of cached queries, about 600 bytes each. An evicted query starts over.
+	// maxQueries is the number of cached queries, of 600 bytes to 4 kB each. An evicted query starts over.
 	maxQueries = 16_384
 	// At most maxReading queries read from the node at once, and at most maxAdmitted read or wait.
 	maxReading, maxAdmitted = 4, 256
@@ -21,10 +22,11 @@ const (
 	stepBlocks, maxSteps = 10_000, 10
 )
 
-// Errors of [Counter.Sum].
+// Errors of [Counter.List].
 var (
-	ErrBusy   = errors.New("too many concurrent transfer queries")
-	ErrPruned = errors.New("the chain node has pruned the logs of that period")
+	ErrBusy    = errors.New("too many concurrent transfer queries")
+	ErrNoBlock = errors.New("the chain node has not reported a block yet")
+	ErrPruned  = errors.New("the chain node has pruned the logs of that period")
 )
 
 // Chain is the chain node that a [Counter] reads. [tempo.Chain] implements it.
@@ -46,12 +48,11 @@ const MaxMemos = 3
 type Query struct {
 	Payee, Asset common.Address
 	Memos        [MaxMemos]common.Hash // repeat a value to query fewer
-	Least        uint256.Int           // smaller transfers are ignored, as the payee's wallet ignores them
+	Least        uint256.Int           // the network's minimum amount
 	Since        uint64                // chain seconds
 }
 
-// Sum is the total of the selected transfers, in token units. It is not a list because anyone could flood a list with
-// tiny transfers.
+// Sum is the total of the selected transfers, in token units. It leaves out those below [Query.Least].
 type Sum struct {
 	Finalized uint256.Int
 	Included  uint256.Int // in blocks that are not final yet
@@ -68,9 +69,9 @@ type Counter struct {
 
 // progress is the cached state of a query. Each call works on a copy, so concurrent calls count nothing twice.
 type progress struct {
-	Sum
-	next   uint64      // first block that is not counted in Finalized
-	latest common.Hash // last block counted in Included, if the sum is complete
+	final, included []Transfer  // never modified in place
+	next            uint64      // first block that final does not cover
+	latest          common.Hash // last block that included covers; zero while final blocks remain
 }
 
 // NewCounter returns a counter with an empty cache.
@@ -85,64 +86,84 @@ func NewCounter(chain Chain, lanes Lanes) (*Counter, error) {
 	}, nil
 }
 
-// Sum adds up the transfers up to the latest block. The error is [ErrBusy], [ErrPruned] or an error of the node.
+// Sum adds up the result of [Counter.List].
 func (c *Counter) Sum(ctx context.Context, q Query, finalized, latest fastpay.Block) (Sum, error) {
-	p, known := c.known.Get(q)
-	if p.Complete && p.latest == latest.Hash && p.next > finalized.Number {
-		return p.Sum, nil
+	found, complete, err := c.List(ctx, q, finalized, latest)
+	sum := Sum{Complete: complete}
+	for _, t := range found {
+		switch {
+		case t.Amount.Lt(&q.Least):
+		case t.Final:
+			sum.Finalized.Add(&sum.Finalized, &t.Amount)
+		default:
+			sum.Included.Add(&sum.Included, &t.Amount)
+		}
 	}
+	return sum, err
+}
+
+// List returns the transfers up to the latest block, in chain order. complete is false if blocks remain, which the next
+// call reads. With an error, it returns the transfers that it knows so far. The error is [ErrBusy], [ErrNoBlock],
+// [ErrPruned] or an error of the node.
+func (c *Counter) List(ctx context.Context, q Query, finalized, latest fastpay.Block) (found []Transfer, complete bool, err error) {
+	if finalized.Hash == (common.Hash{}) {
+		return nil, false, ErrNoBlock
+	}
+	p, known := c.known.Get(q)
+	if p.latest != latest.Hash || p.next <= finalized.Number {
+		err = c.update(ctx, q, &p, known, finalized, latest)
+	}
+	return slices.Concat(p.final, p.included), err == nil && p.latest == latest.Hash, err
+}
+
+// update continues a query from its cached progress, or starts it.
+func (c *Counter) update(ctx context.Context, q Query, p *progress, known bool, finalized, latest fastpay.Block) error {
 	if !c.admitted.TryAcquire(1) {
-		return Sum{}, ErrBusy
+		return ErrBusy
 	}
 	defer c.admitted.Release(1)
 	err := c.reading.Acquire(ctx, 1)
 	if err != nil {
-		return Sum{}, err
+		return err
 	}
 	defer c.reading.Release(1)
 	if !known {
 		if p.next, err = c.firstBlock(ctx, q.Since, finalized); err != nil {
-			return Sum{}, err
+			return err
 		}
 	}
-	return c.advance(ctx, q, p, finalized.Number, latest)
-}
-
-// advance continues a query from its cached progress.
-func (c *Counter) advance(ctx context.Context, q Query, p progress, finalized uint64, latest fastpay.Block) (_ Sum, err error) {
-	p.Sum = Sum{Finalized: p.Finalized}
-	for step := 0; p.next <= finalized; step++ {
+	for step := 0; p.next <= finalized.Number; step++ {
 		if step == maxSteps {
-			return p.Sum, nil
+			return nil
 		}
-		last := min(finalized, p.next+stepBlocks-1)
-		more, err := c.sumRange(ctx, q, p.next, last)
+		last := min(finalized.Number, p.next+stepBlocks-1)
+		final, err := c.appendRange(ctx, q, slices.Clone(p.final), p.next, last, true)
 		if err != nil {
-			return Sum{}, err
+			return err
 		}
-		p.Finalized.Add(&p.Finalized, &more)
-		p.next = last + 1
-		c.known.Add(q, p)
+		*p = progress{final: final, next: last + 1}
+		c.known.Add(q, *p)
 	}
-	if p.Included, err = c.sumRange(ctx, q, p.next, min(latest.Number, p.next+stepBlocks-1)); err != nil {
-		return Sum{}, err
+	included, err := c.appendRange(ctx, q, nil, p.next, min(latest.Number, p.next+stepBlocks-1), false)
+	if err != nil {
+		return err
 	}
-	p.Complete, p.latest = true, latest.Hash
-	c.known.Add(q, p)
-	return p.Sum, nil
+	p.included, p.latest = included, latest.Hash
+	c.known.Add(q, *p)
+	return nil
 }
 
-// sumRange adds up the blocks from first to last, inclusive.
-func (c *Counter) sumRange(ctx context.Context, q Query, first, last uint64) (sum uint256.Int, err error) {
+// appendRange appends the transfers in the blocks from first to last, inclusive.
+func (c *Counter) appendRange(ctx context.Context, q Query, list []Transfer, first, last uint64, final bool) ([]Transfer, error) {
 	found, err := c.chain.Received(ctx, tempo.ReceivedFilter{
 		Payees: []common.Address{q.Payee}, Tokens: []common.Address{q.Asset}, Memos: q.Memos[:], First: first, Last: last,
 	})
 	for _, r := range found {
-		if _, payment := c.lanes.LaneOf(r.Sender, r.NonceKey); !payment && r.Block.Time >= q.Since && !r.Amount.Lt(&q.Least) {
-			sum.Add(&sum, &r.Amount)
+		if _, payment := c.lanes.LaneOf(r.Sender, r.NonceKey); !payment && r.Block.Time >= q.Since {
+			list = appendBounded(list, Transfer{r.TxHash, r.Amount, r.Block.Number, r.Block.Time, final}, &q.Least)
 		}
 	}
-	return sum, err
+	return list, err
 }
 
 // firstBlock returns the first finalized block at or after since, or else the first block that is not finalized. It

@@ -121,3 +121,27 @@ func TestACrowdWaitsOrIsRefused(t *testing.T) {
 		crowd.Wait()
 	})
 }
+
+func TestAFloodKeepsTheListShortAndTheSumExact(t *testing.T) {
+	n := &node{asked: func(uint64, uint64) error { return nil }, transfers: []tempo.Received{transfer(1, 9, 0)}}
+	for i := range uint64(500) {
+		n.transfers = append(n.transfers, transfer(2+i, 1, 0), transfer(2+i, 10+i%3, 0))
+	}
+	c, err := NewCounter(n, n)
+	require.NoError(t, err)
+	q, head := Query{Least: *uint256.NewInt(10)}, block(600)
+	list, complete, err := c.List(t.Context(), q, head, head)
+	require.NoError(t, err)
+	require.True(t, complete)
+	require.Len(t, list, maxRegular+maxSmall)
+	require.Equal(t, Transfer{Amount: *uint256.NewInt(9), Block: 1, Final: true}, list[0], "the largest small transfer stays")
+	got, err := c.Sum(t.Context(), q, head, head)
+	require.NoError(t, err)
+	require.Equal(t, sum(5499, 0, true), got)
+
+	n.asked = func(uint64, uint64) error { return tempo.ErrUnavailable }
+	known, complete, err := c.List(t.Context(), q, block(601), block(601))
+	require.ErrorIs(t, err, tempo.ErrUnavailable)
+	require.False(t, complete)
+	require.Equal(t, list, known)
+}
