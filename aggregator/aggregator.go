@@ -153,6 +153,7 @@ func (a *Aggregator) Relay() *relay.Relay { return a.relay }
 
 // Run mirrors the network until ctx ends or a component fails. It returns nil if ctx was canceled.
 func (a *Aggregator) Run(ctx context.Context) error {
+	defer a.relay.Close()
 	return a.assembly.Run(ctx, a.archive.Run, a.followChain)
 }
 

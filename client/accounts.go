@@ -8,19 +8,21 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 )
 
 // MaxAccounts limits the accounts of a client. Peers send updates for at most this many.
-const MaxAccounts = 65_536
+const MaxAccounts = walletapi.MaxAccounts
 
 // ErrTooManyAccounts means that a client would have more than [MaxAccounts] accounts.
-var ErrTooManyAccounts = fmt.Errorf("a wallet can have at most %d accounts: run another wallet for more", MaxAccounts)
+var ErrTooManyAccounts = walletapi.ErrTooManyAccounts
 
 // accounts is the set of the client's accounts. It is safe for concurrent use.
 type accounts struct {
-	addMutex sync.Mutex // held for the duration of AddAccounts
+	addMutex    sync.Mutex // held for the duration of AddAccounts
+	createMutex sync.Mutex // held for the duration of NewAccount
 
 	mu      sync.RWMutex // guards the fields below
 	list    []common.Address
@@ -85,6 +87,9 @@ func (a *accounts) all() []common.Address {
 // AddAccounts does not wait for the network, so a new address can be shown at once. The first payment from an added
 // account waits for a check of its history; see [Client.Pay].
 func (c *Client) AddAccounts(keys ...*ecdsa.PrivateKey) error {
+	if err := c.checkOpen(); err != nil {
+		return err
+	}
 	c.accounts.addMutex.Lock()
 	defer c.accounts.addMutex.Unlock()
 	signers, added, err := c.accounts.unknown(keys)

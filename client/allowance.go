@@ -2,12 +2,14 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
@@ -55,6 +57,7 @@ type charge struct {
 	Asset  common.Address
 	Amount *uint256.Int
 	Micros uint64
+	Fixed  bool `rlp:"optional"` // it is for a chain transaction, and counts until setCharge removes it
 
 	inProgress bool // the payment is still being made
 	final      bool // the payment is finalized
@@ -176,7 +179,7 @@ func (a *Allowance) left(asset common.Address) (uint256.Int, error) {
 // refresh reports whether a charge still counts, and deletes it otherwise. The caller holds mu.
 func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts bool, err error) {
 	recent := now.Sub(time.UnixMicro(int64(ch.Micros))) < chargeLife
-	if ch.inProgress || recent && ch.final {
+	if ch.inProgress || recent && (ch.final || ch.Fixed) {
 		return true, nil
 	}
 	if recent {
@@ -192,4 +195,59 @@ func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts
 	}
 	delete(a.charges, once)
 	return false, a.client.cfg.Store.Put(map[string][]byte{chargeKey(once): nil}, false)
+}
+
+// setCharge replaces the charge for a chain transaction, and removes it if the amount is zero. The error is a
+// [*LimitError] if a higher amount does not fit.
+func (a *Allowance) setCharge(key common.Hash, asset common.Address, amount uint256.Int) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	left, err := a.left(asset)
+	if old := a.charges[key]; old != nil {
+		left.Add(&left, old.Amount)
+	} else if len(a.charges) >= maxCharges && !amount.IsZero() {
+		return ErrTooManyPayments
+	}
+	switch {
+	case err != nil:
+		return err
+	case amount.Gt(&left):
+		return &LimitError{asset, left}
+	case amount.IsZero():
+		delete(a.charges, key)
+		return a.client.cfg.Store.Put(map[string][]byte{chargeKey(key): nil}, false)
+	}
+	a.charges[key] = &charge{Asset: asset, Amount: &amount, Micros: uint64(a.client.cfg.Now().UnixMicro()), Fixed: true}
+	if err := a.store(key, a.charges[key]); err != nil {
+		return err
+	}
+	return a.client.cfg.Store.Put(nil, true)
+}
+
+// allowanceBudget counts the chain fee of one operation against the daily limit of the operation's token, because
+// the fee token may have no limit of its own. It implements [vault.Budget].
+type allowanceBudget struct {
+	allowance *Allowance
+	token     common.Address
+	reserved  bool // a transaction may have been sent
+}
+
+// Remaining implements [vault.Budget].
+func (b *allowanceBudget) Remaining() uint256.Int {
+	_, left, err := b.allowance.Left(b.token)
+	if err != nil {
+		logger.Errorw("reading the daily limit failed", "error", err)
+	}
+	return left
+}
+
+// Reserve implements [vault.Budget].
+func (b *allowanceBudget) Reserve(fee uint256.Int) (func(paid uint256.Int) error, error) {
+	key := common.BytesToHash([]byte(rand.Text()))
+	err := b.allowance.setCharge(key, b.token, fee)
+	if e, ok := errors.AsType[*LimitError](err); ok {
+		return nil, &vault.BudgetError{Fee: fee, Remaining: e.Left}
+	}
+	b.reserved = err == nil
+	return func(paid uint256.Int) error { return b.allowance.setCharge(key, b.token, paid) }, err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/notes"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/courier"
@@ -41,6 +42,7 @@ type Client struct {
 	guard    *signerGuard
 	notes    *notes.Post
 
+	server     *control.Server // nil unless the client has a home directory
 	running    *running        // nil unless Open or Create has started the client
 	lifetime   context.Context // ends when the client is closed
 	markClosed context.CancelFunc
@@ -177,6 +179,7 @@ func (c *Client) Run(ctx context.Context) error {
 }
 
 func (c *Client) run(ctx context.Context) error {
+	defer c.markClosed()
 	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
 		c.guard.run, // runs at once, so that later payments of other signers do not count as history
 		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },

@@ -12,7 +12,7 @@ import (
 var ErrClosed = replica.ErrClosed
 
 // Close stops a client from [Open] or [Create]. If the client had already failed, it returns that error. Pending
-// payments resume when the home directory is opened again. A client from [New] stops with the context of [Client.Run].
+// payments resume when the home directory is opened again. A client from [New] is closed when [Client.Run] returns.
 //
 // Calls that are waiting, and later calls that would wait or use the store, return an error that wraps [ErrClosed].
 func (c *Client) Close() error {
@@ -24,6 +24,14 @@ func (c *Client) Close() error {
 	r.stop()
 	<-r.done
 	return r.err
+}
+
+// checkOpen returns ErrClosed after Close.
+func (c *Client) checkOpen() error {
+	if c.lifetime.Err() != nil {
+		return ErrClosed
+	}
+	return nil
 }
 
 // untilClosed returns a context that also ends when the client is closed. The caller defers finish, which releases the

@@ -129,6 +129,8 @@ func (n vaultNetwork) newFeePayer(fees *feeLedger) (payer feePayer, unavailable,
 		Network: cfg.SelfSettlement.Network, Rules: cfg.Rules, Chain: cfg.SelfSettlement.Chain, Account: n.c.address, Budget: fees,
 		Key:    func() (*ecdsa.PrivateKey, error) { return cfg.Key, nil },
 		Notify: func(message string) { logger.Infow("self-settlement continues", "detail", message) },
+		// The next late payments must not wait for the finality of these.
+		AwaitFinal: func(context.Context, uint64) error { return nil },
 	})
 	return &vaultPayer{c: n.c, vault: v}, nil, err
 }

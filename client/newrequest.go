@@ -36,8 +36,8 @@ func (c *Client) newRequest(payee, asset common.Address, amount uint256.Int, not
 	}
 }
 
-// OrderOf returns the order that pays a request from the first account. An error means that the request must not be
-// paid; see [request.Payer].
+// OrderOf returns the order that pays a request in full from the first account. An error means that the request must
+// not be paid; see [request.Payer]. [Client.PayRequest] also takes earlier payments into account.
 func (c *Client) OrderOf(r *request.Request) (Order, error) {
 	return c.OrderFrom(common.Address{}, r)
 }

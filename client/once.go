@@ -15,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 )
 
 // ErrKeyReused means that an idempotency key was already used for a different payment.
@@ -95,7 +96,7 @@ func (c *Client) Repeats(o Order) (first fastpay.ID, repeats bool) {
 	return first, false
 }
 
-// KeyOf returns the key with which [Client.PayOnce] pays a payment request only once.
+// KeyOf returns the idempotency key of the first payment for a request. [Client.PayRequest] uses it by default.
 func KeyOf(r *request.Request) string { return "request " + r.String() }
 
 // recordIntent writes a payment's idempotency key before the payment is recorded. From then on any sync can make the
@@ -105,6 +106,19 @@ func (c *Client) recordIntent(key *common.Hash, id fastpay.ID) error {
 		return nil
 	}
 	return c.cfg.Store.Put(map[string][]byte{string(intendedKey(*key)): id[:]}, false)
+}
+
+// amountOfKey returns the amount that a key has paid, or nil. It lets a repeated order match although its amount is
+// computed.
+func (c *Client) amountOfKey(key string) (*uint256.Int, error) {
+	id, paid, err := c.paidOnce(sha256.Sum256([]byte(key)))
+	if !paid {
+		return nil, err
+	}
+	if made, held := c.replica.Record(id); held {
+		return new(made.Tx.Amount()), nil
+	}
+	return new(uint256.Int), nil // any amount matches a payment that is no longer held
 }
 
 // paidOrder is like paidOnce, but returns ErrKeyReused if the payment does not match the order.

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -55,11 +55,9 @@ func Create(ctx context.Context, dir, networkFile, nodeURL string, edit ...func(
 
 // running holds the state of a client that Open or Create has started.
 type running struct {
-	server       *control.Server
-	accountMutex sync.Mutex // held while an account is written to the home directory
-	stop         context.CancelFunc
-	done         chan struct{} // closed when the server has stopped and released the home
-	err          error         // result of the server; read it after done is closed
+	stop context.CancelFunc
+	done chan struct{} // closed when the server has stopped and released the home
+	err  error         // result of the server; read it after done is closed
 }
 
 // open starts the client of a home directory, and returns once its listeners accept connections.
@@ -78,7 +76,7 @@ func open(ctx context.Context, h *home.Home, edit []func(*Config)) (*Client, err
 	if err != nil {
 		return nil, errors.Join(err, server.Close())
 	}
-	r := &running{server: server, done: make(chan struct{})}
+	r := &running{done: make(chan struct{})}
 	c.running = r
 	ctx, r.stop = context.WithCancel(context.WithoutCancel(ctx))
 	go func() {
@@ -98,26 +96,25 @@ func open(ctx context.Context, h *home.Home, edit []func(*Config)) (*Client, err
 // requires a client from [Open] or [Create], and client.all_accounts in config.toml, which Create sets. For a client
 // from [New], use [Client.AddAccounts].
 func (c *Client) NewAccount() (common.Address, error) {
-	r := c.running
-	if r == nil {
+	if c.server == nil {
 		return common.Address{}, errors.New("client: NewAccount requires a home directory: generate a key and use AddAccounts instead")
 	}
-	if c.lifetime.Err() != nil { // another process may own the home directory now
-		return common.Address{}, ErrClosed
+	if err := c.checkOpen(); err != nil { // another process may own the home directory now
+		return common.Address{}, err
 	}
-	r.accountMutex.Lock()
-	defer r.accountMutex.Unlock()
-	if !r.server.Home.Config().UsesAllAccounts() {
-		return common.Address{}, fmt.Errorf("home %s is configured for one account: set client.all_accounts to true in its config.toml", r.server.Home.Dir())
+	c.accounts.createMutex.Lock()
+	defer c.accounts.createMutex.Unlock()
+	if !c.server.Home.Config().UsesAllAccounts() {
+		return common.Address{}, fmt.Errorf("home %s: %w", c.server.Home.Dir(), walletapi.ErrOneAccount)
 	}
-	if len(c.Accounts()) >= MaxAccounts {
+	if len(c.accounts.all()) >= MaxAccounts {
 		return common.Address{}, ErrTooManyAccounts
 	}
 	key, err := crypto.GenerateKey()
 	if err != nil {
 		return common.Address{}, fmt.Errorf("generating account key: %w", err)
 	}
-	address, err := r.server.Keyring.Add(key, false)
+	address, err := c.server.Keyring.Add(key, false)
 	if err != nil {
 		return common.Address{}, err
 	}
@@ -135,10 +132,10 @@ func passwordOf(h *home.Home) (string, error) {
 
 // Network returns the network file of a client from [Open] or [Create], and nil for a client from [New].
 func (c *Client) Network() *netfile.File {
-	if c.running == nil {
+	if c.server == nil {
 		return nil
 	}
-	return c.running.server.File
+	return c.server.File
 }
 
 // wait blocks until the client stops or ctx ends, and then closes it.

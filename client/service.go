@@ -34,6 +34,7 @@ func Attach(server *control.Server, edit ...func(*Config)) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.server = server
 	if err := walletapi.Attach(server, serviceAdapter{c, server.File, settings.Page}); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -52,7 +53,21 @@ func (a serviceAdapter) Run(ctx context.Context) error { return a.run(ctx) }
 
 func (a serviceAdapter) CheckAccount(account common.Address) error { return a.checkAccount(account) }
 
-func (a serviceAdapter) RequestKey(r *request.Request) string { return KeyOf(r) }
+func (a serviceAdapter) AwaitChain(ctx context.Context) error { return a.awaitChain(ctx) }
+
+func (a serviceAdapter) PayRemainder(ctx context.Context, r *request.Request, o walletapi.RequestOrder, limited bool) (fastpay.ID, bool, error) {
+	pay := a.PayRequest
+	if limited {
+		pay = a.allowance.PayRequest
+	}
+	id, before, err := pay(ctx, r, RequestOrder(o))
+	return id, before, serviceError(err)
+}
+
+func (a serviceAdapter) VaultLimited(ctx context.Context, key string, o walletapi.VaultOrder) (walletapi.VaultResult, bool, error) {
+	result, before, err := a.vaultOnce(ctx, key, o)
+	return result, before, serviceError(err)
+}
 
 func (a serviceAdapter) AddRequest(r request.Request, now time.Time) error {
 	return a.requests.Add(r, now)
@@ -125,8 +140,8 @@ func (a serviceAdapter) PayLimited(ctx context.Context, key string, o Order) (fa
 	return id, before, serviceError(err)
 }
 
-func (a serviceAdapter) PaidLimited(key string, o Order) (fastpay.ID, bool, error) {
-	return a.allowance.Paid(key, o)
+func (a serviceAdapter) AmountOfKey(key string) (*uint256.Int, error) {
+	return a.amountOfKey(key)
 }
 
 func (a serviceAdapter) DailyLimit(asset common.Address) (limit, left uint256.Int, err error) {
@@ -137,6 +152,9 @@ func (a serviceAdapter) DailyLimit(asset common.Address) (limit, left uint256.In
 func serviceError(err error) error {
 	if e, ok := errors.AsType[*LimitError](err); ok {
 		return &walletapi.AmountError{Cause: walletapi.ErrDailyLimit, Asset: e.Asset, Left: e.Left}
+	}
+	if e, ok := errors.AsType[*RemainderError](err); ok {
+		return &walletapi.AmountError{Cause: e.Cause, Asset: e.Asset, Left: e.Left, Minimum: e.Minimum}
 	}
 	if e, ok := errors.AsType[*ExcessError](err); ok {
 		return &walletapi.AmountError{Cause: walletapi.ErrExcess, Asset: e.Asset, Left: e.Left}

@@ -34,6 +34,7 @@ type Chain struct {
 	pruned    *lru.Cache[tx76.Slot, prunedOutcome]
 	finalized atomic.Uint64 // highest block number seen with the finalized tag
 	height    atomic.Uint64 // highest block number seen with any tag
+	closed    atomic.Bool
 }
 
 // Dial returns a client of the node at rawURL, whose scheme must be http, https, ws or wss. A WebSocket URL carries
@@ -121,6 +122,7 @@ func (c *Chain) Silent() time.Time {
 
 // Close closes the connections and cancels pending requests. Later requests fail.
 func (c *Chain) Close() {
+	c.closed.Store(true)
 	for _, n := range c.failover.all {
 		n.close()
 	}

@@ -65,6 +65,19 @@ var (
 // executed at most once. After [ErrReverted], [ErrNotIncluded] and [ErrRefused] they have had no effect; after any
 // other error they may still be executed.
 func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx76.Call) (common.Hash, error) {
+	return c.TransactRecorded(ctx, by, gas, func(Pending) error { return nil }, calls...)
+}
+
+// Pending identifies a signed transaction whose outcome may be unknown.
+type Pending struct {
+	Hash   common.Hash
+	Expiry uint64 // chain time
+	Block  uint64 // the latest block when it was signed
+}
+
+// TransactRecorded is like [Chain.Transact], but sends the transaction only after record has succeeded. A caller that
+// stores the argument can find the outcome after a crash with [Chain.Await].
+func (c *Chain) TransactRecorded(ctx context.Context, by Payer, gas uint64, record func(Pending) error, calls ...tx76.Call) (common.Hash, error) {
 	id, err := c.ChainID(ctx)
 	if err != nil {
 		return common.Hash{}, err
@@ -77,10 +90,29 @@ func (c *Chain) Transact(ctx context.Context, by Payer, gas uint64, calls ...tx7
 	// transaction.
 	by.validAfter = rand.Uint64N(head.Time + 1)
 	tx, err := by.Sign(id, head.Time, gas, calls...)
+	if err == nil {
+		err = record(Pending{tx.Hash(), tx.ValidBefore, head.Number})
+	}
 	if err != nil {
 		return common.Hash{}, err
 	}
 	return c.sendAndWait(ctx, tx)
+}
+
+// Await waits until a block includes a transaction or it has expired, and returns the errors of [Chain.Transact]. The
+// error wraps [ErrUnavailable] if the node has pruned the receipts that would tell.
+func (c *Chain) Await(ctx context.Context, p Pending) error {
+	err := c.waitIncluded(ctx, p.Hash, p.Expiry)
+	if !errors.Is(err, ErrNotIncluded) {
+		return err
+	}
+	switch kept, failed := c.KeepsReceipts(ctx, p.Block); {
+	case failed != nil:
+		return failed
+	case !kept:
+		return fmt.Errorf("the node has pruned the receipts that show whether transaction %s was executed: %w", p.Hash, ErrUnavailable)
+	}
+	return err
 }
 
 // TransactBefore is like [Chain.Transact], but the transaction expires at the given chain time, which must be at most 30
@@ -150,6 +182,8 @@ func (c *Chain) waitIncluded(ctx context.Context, hash common.Hash, expiry uint6
 		switch {
 		case err != nil && !errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrUnavailable):
 			return err
+		case err != nil && c.closed.Load():
+			return fmt.Errorf("transaction %s is still pending: %w", hash, errClosed)
 		case err != nil:
 		case r.found && r.success:
 			return nil

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -73,6 +74,8 @@ func (v *Validator) AwaitSigning(ctx context.Context, committee common.Hash) err
 		select {
 		case <-changed:
 		case <-v.halt.stopped:
+		case <-v.lifetime.Done():
+			return fmt.Errorf("this validator does not sign: %w", replica.ErrClosed)
 		case <-ctx.Done():
 			return fmt.Errorf("this validator does not sign yet: %w: %w", reason, ctx.Err())
 		}

@@ -26,6 +26,8 @@ func (v *Validator) Submit(ctx context.Context, _ p2p.PeerID, items []fastpay.Pa
 		}
 		select {
 		case results[i] = <-reply:
+		case <-v.lifetime.Done():
+			results[i].Reject = fastpay.RejectOf(fmt.Errorf("%w: the validator has stopped", fastpay.TemporaryUnavailable))
 		case <-ctx.Done():
 			results[i].Reject = fastpay.RejectOf(fmt.Errorf("%w: the decision timed out: submit the payment again", fastpay.TemporaryUnavailable))
 		}

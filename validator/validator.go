@@ -46,6 +46,9 @@ type Validator struct {
 	peerJoined wake.Signal
 	chainKnown chan struct{} // closed once the node is known to follow the right chain
 	gates      *gates
+
+	lifetime    context.Context // ends when Run returns
+	markStopped context.CancelFunc
 }
 
 // evidenceQueues hold proofs of equivocation until they are published, because sync does not carry them. Each offence
@@ -82,6 +85,7 @@ func New(cfg Config) (*Validator, error) {
 		chainKnown: make(chan struct{}),
 		gates:      newGates(),
 	}
+	v.lifetime, v.markStopped = context.WithCancel(context.Background())
 	v.halt.signing, v.halt.stopped = v.metrics.signing, make(chan struct{})
 	key := cfg.Signer.Key()
 	v.assembly, err = peer.Assemble(p2p.RoleValidator, replica.Config{
@@ -192,6 +196,7 @@ func (v *Validator) Halted() error { return v.halt.get() }
 // Run runs the validator until ctx ends or a component fails. A fault that only prevents signing does not end it: see
 // [Validator.Halted].
 func (v *Validator) Run(ctx context.Context) error {
+	defer v.markStopped()
 	tasks := []func(context.Context) error{
 		v.engine.run, v.runCommitter, v.runSigner, v.publisher.run, v.publishHeads, v.runEvidence,
 		v.followChain, v.runSettler, v.runFetcher, v.runSeats, v.registerCommittees,

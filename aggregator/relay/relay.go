@@ -63,6 +63,9 @@ func New(cfg Config) *Relay {
 // Err returns an error that names the missing method if [Config.Chain] lacks a capability that the network requires.
 func (r *Relay) Err() error { return r.planner.Err() }
 
+// Close makes planning and reading funds fail with [replica.ErrClosed].
+func (r *Relay) Close() { r.planner.Close() }
+
 // Pin moves to a newer finalized block; see [planner.Planner.Pin].
 func (r *Relay) Pin(block fastpay.Block, touched []common.Address, policiesChanged bool, seen time.Time) {
 	r.planner.Pin(block, touched, policiesChanged, seen)

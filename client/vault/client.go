@@ -29,6 +29,12 @@ type Config struct {
 	Budget Budget
 	// Notify receives warnings and progress messages for the user. It may be nil.
 	Notify func(message string)
+	// AwaitFinal waits until the block with a number is final for the caller. Deposits, exits and settlements call it
+	// before they return, because payments rely only on final blocks. If nil, they poll the chain node.
+	AwaitFinal func(ctx context.Context, block uint64) error
+	// RecordDeposit is called before a deposit is sent, which it prevents by returning an error. A program that stores the
+	// arguments can call [Client.Await] after a crash, instead of depositing twice. It may be nil.
+	RecordDeposit func(Deposit, tempo.Pending) error
 }
 
 // Client sends the transactions of one account to a vault. It is safe for concurrent use if the functions and the budget
@@ -55,6 +61,12 @@ func New(cfg Config) (_ *Client, err error) {
 	}
 	if cfg.Notify == nil {
 		cfg.Notify = func(string) {}
+	}
+	if cfg.AwaitFinal == nil {
+		cfg.AwaitFinal = pollFinal(cfg.Chain, cfg.Network.Chain.Finality)
+	}
+	if cfg.RecordDeposit == nil {
+		cfg.RecordDeposit = func(Deposit, tempo.Pending) error { return nil }
 	}
 	first := cfg.Rules.Committees()[0]
 	return &Client{cfg: cfg, address: first.Vault(), version: vaultlist.VersionOf(first), feeToken: common.Address(cfg.Network.Fees.FeeToken)}, nil

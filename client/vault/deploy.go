@@ -47,7 +47,7 @@ func (c *Client) Deploy(ctx context.Context) (common.Hash, error) {
 	case err != nil:
 		return hash, &UnreadError{hash, err}
 	case code == c.version.CodeHash():
-		return hash, nil
+		return hash, c.awaitFinal(ctx, hash)
 	case to == nil:
 		return hash, errorf(ErrNotDeployed, "transaction %s created no vault at %s: the account has already deployed a contract; use a new account", hash, c.address)
 	}

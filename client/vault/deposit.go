@@ -33,8 +33,8 @@ func (d Deposit) String() string {
 	return fmt.Sprintf("a deposit of %s %s by %s", netfile.FormatAmount(d.Amount, d.Asset.Decimals), d.Asset.Symbol, d.Owner)
 }
 
-// Deposit moves an amount into the vault and returns when a block includes it. If amount is nil, it deposits everything
-// that is not needed for fees, including those of an exit.
+// Deposit moves an amount into the vault and returns when it is final, so that it can be spent. If amount is nil, it
+// deposits [Client.Depositable].
 //
 // It refuses a vault that is known not to be the network's or that cannot pay out. If the creation of a version 1 vault
 // cannot be verified, it sends a warning to [Config.Notify] and proceeds.
@@ -48,8 +48,20 @@ func (c *Client) Deposit(ctx context.Context, asset netfile.Asset, amount *uint2
 		spare := new(uint256.Int).Sub(&outside, &d.Amount)
 		payer = payer.Within(depositGas, spare.Sub(spare, &d.Reserve))
 	}
-	d.TxHash, err = c.transact(ctx, payer, depositGas, c.depositCalls(d)...)
-	return d, err
+	record := func(sent tempo.Pending) error { return c.cfg.RecordDeposit(d, sent) }
+	d.TxHash, err = c.transactWith(ctx, payer, depositGas, func(payer tempo.Payer) (common.Hash, error) {
+		return c.cfg.Chain.TransactRecorded(ctx, payer, depositGas, record, c.depositCalls(d)...)
+	})
+	if err != nil {
+		return d, err
+	}
+	return d, c.awaitFinal(ctx, d.TxHash)
+}
+
+// Depositable returns the largest possible deposit: everything that is not needed for fees, including those of an exit.
+func (c *Client) Depositable(ctx context.Context, asset netfile.Asset) (uint256.Int, error) {
+	d, _, err := c.planDeposit(ctx, asset, nil, depositGas)
+	return d.Amount, err
 }
 
 // PrepareDeposit is like [Client.Deposit], but sends nothing and returns a request for a sponsor.

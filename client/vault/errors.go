@@ -75,7 +75,7 @@ func (e *TooEarlyError) Error() string {
 	return "the exit can be completed from " + formatTime(e.ExitTime)
 }
 
-// UnreadError means that a transaction was executed, but reading its effect failed.
+// UnreadError means that a transaction was executed, but reading its effect or waiting for its finality failed.
 type UnreadError struct {
 	TxHash common.Hash
 	Err    error

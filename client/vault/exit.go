@@ -185,7 +185,7 @@ func (c *Client) checkExit(ctx context.Context, caller common.Address, e Exit, w
 	return requestStep, head.Time, nil
 }
 
-// readExit adds the effect of an executed transaction to e.
+// readExit adds the effect of an executed transaction to e, and waits until it is final.
 func (c *Client) readExit(ctx context.Context, e Exit, hash common.Hash) (Exit, error) {
 	token := common.Address(e.Asset.Address)
 	account, err := c.Account(ctx, token, e.Owner)
@@ -194,6 +194,9 @@ func (c *Client) readExit(ctx context.Context, e Exit, hash common.Hash) (Exit, 
 	}
 	if err != nil {
 		return Exit{}, &UnreadError{hash, err}
+	}
+	if err := c.awaitFinal(ctx, hash); err != nil {
+		return Exit{}, err
 	}
 	e.ExitTime, e.TxHash = account.ExitTime, hash
 	return e, nil

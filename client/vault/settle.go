@@ -61,6 +61,9 @@ func (c *Client) Settle(ctx context.Context, wanted []*fastpay.QC, source QCSour
 		}
 		return nil, err
 	}
+	if stopped == nil && len(b.sent) > 0 {
+		stopped = c.awaitFinal(ctx, b.sent[len(b.sent)-1])
+	}
 	return &Settlement{Payments: results, Transactions: b.sent}, stopped
 }
 

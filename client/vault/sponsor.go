@@ -97,6 +97,9 @@ func (c *Client) sponsorTransaction(ctx context.Context, raw []byte) (Sponsored,
 		if err = c.checkDeposit(ctx, *d); err == nil {
 			d.TxHash, err = c.payFor(ctx, tx, depositGas, d)
 		}
+		if err == nil {
+			err = c.awaitFinal(ctx, d.TxHash)
+		}
 	} else if step, _, err = c.checkExit(ctx, tx.Sender, *op.Exit, step); err == nil {
 		var hash common.Hash
 		if hash, err = c.payFor(ctx, tx, step.gas(), op.Exit); err == nil {

@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"errors"
@@ -30,7 +31,8 @@ func (c *Client) key(ctx context.Context) (*ecdsa.PrivateKey, error) {
 	if id != c.cfg.Rules.ChainID() {
 		return nil, &WrongChainError{Node: id, Network: c.cfg.Rules.ChainID()}
 	}
-	return c.cfg.Key()
+	key, err := c.cfg.Key()
+	return key, cmp.Or(err, ctx.Err()) // the call may have been canceled at a password prompt
 }
 
 // transact executes calls as the account and returns when a block includes them.

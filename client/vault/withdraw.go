@@ -17,7 +17,8 @@ type Wallet interface {
 }
 
 // Withdraw pays an amount from one of the wallet's accounts in the vault to the same account outside. If amount is nil, it
-// withdraws [Withdrawable]. Like the wallet's Pay, it returns as soon as the payment is signed and stored.
+// withdraws [Withdrawable]. Like the wallet's Pay, it returns as soon as the payment is signed and stored. The money is
+// outside once the wallet's Wait reports [fastpay.StageFinalized].
 func Withdraw(ctx context.Context, w Wallet, rules *fastpay.Rules, owner, asset common.Address, amount *uint256.Int) (fastpay.ID, error) {
 	if amount == nil {
 		all, err := Withdrawable(ctx, w, rules, owner, asset)

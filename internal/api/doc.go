@@ -21,6 +21,7 @@ const (
 	RouteProposals  = "/v1/succession/proposals"              // POST ProposeRequest → Proposal
 	RouteApprove    = "/v1/succession/proposals/{id}/approve" // POST → Approved; {id} is the proposal's hash
 	RouteBalance    = "/v1/balance/{id}"                      // GET ?asset= → Balance; {id} is an address
+	RouteFinal      = "/v1/final"                             // GET → {}, once a client has processed its chain node's finalized block
 	RouteAccounts   = "/v1/accounts"                          // GET → Accounts; POST UseAccount → Accounts
 	RouteResume     = "/v1/account/resume"                    // POST ResumeRequest (optional) → Resumed
 	RoutePayments   = "/v1/payments"                          // GET ?account=&limit= → Payments; POST PayRequest → Payment

@@ -104,6 +104,16 @@ type Accounts struct {
 // AccountsSchema names the format of Accounts.
 const AccountsSchema = "allegro.client_accounts/v1"
 
+// Account describes an account that was added to a home directory.
+type Account struct {
+	Schema  string          `json:"schema"`
+	Address netfile.Address `json:"address"`
+	InUse   bool            `json:"in_use"` // by the peer, after a restart at the latest
+}
+
+// AccountSchema names the format of Account.
+const AccountSchema = "allegro.account/v1"
+
 // UseAccount asks a client to load further accounts from its home directory.
 type UseAccount struct {
 	Account netfile.Address   `json:"account"`
@@ -144,7 +154,8 @@ type PayRequest struct {
 	Parents []string `json:"parents"` // tx ids, if Auto is not set
 	Auto    bool     `json:"auto"`    // select the parents as needed
 	Note    string   `json:"note"`
-	// Request is the URI of a payment request. If it is set, To, Asset, Amount and Note must be empty.
+	// Request is the URI of a payment request. If it is set, To, Asset and Note must be empty, and Amount defaults to
+	// the remainder.
 	Request string `json:"request"`
 	// Again pays even if the request was already paid, or if an identical payment is pending.
 	Again bool `json:"again"`

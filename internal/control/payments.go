@@ -133,6 +133,11 @@ func (s *Server) servePayments(_ context.Context, r *http.Request) (any, error) 
 	if err != nil {
 		return nil, err
 	}
+	return s.Payments(r, p, CursorOf)
+}
+
+// Payments returns a page of the payments that the parameters account and stage select.
+func (s *Server) Payments(r *http.Request, p httpkit.Page, cursor func(next uint64) *string) (_ any, err error) {
 	f := replica.Filter{Since: p.Since, Until: p.Until, Limit: p.Limit, Before: p.Before}
 	if text := r.URL.Query().Get("account"); text != "" {
 		account, err := httpkit.ParseAddress("account", text)
@@ -147,5 +152,5 @@ func (s *Server) servePayments(_ context.Context, r *http.Request) (any, error) 
 		}
 	}
 	page, err := s.role.History.Records(f)
-	return document.Payments{Schema: document.PaymentsSchema, Payments: s.describeAll(page.Records), NextCursor: CursorOf(page.Next)}, err
+	return document.Payments{Schema: document.PaymentsSchema, Payments: s.describeAll(page.Records), NextCursor: cursor(page.Next)}, err
 }

@@ -84,7 +84,7 @@ func (s *Server) routes() *Mux {
 var roleRoutes = map[p2p.Role][]string{
 	p2p.RoleValidator: {api.RouteProposals, api.RouteApprove},
 	p2p.RoleClient: {
-		api.RouteBalance, api.RouteAccounts, api.RouteResume, "POST " + api.RoutePayments, api.RouteNote, api.RouteRequests, api.RouteRequest,
+		api.RouteBalance, api.RouteFinal, api.RouteAccounts, api.RouteResume, "POST " + api.RoutePayments, api.RouteNote, api.RouteRequests, api.RouteRequest,
 		api.RouteOrders, api.RouteOrder, api.RouteRedeliver, api.RouteExport, api.RouteInvoices, api.RouteInvoice, api.RouteRefunds,
 	},
 }

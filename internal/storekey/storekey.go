@@ -40,6 +40,8 @@ const (
 	ClientCharge         = 'L'  // idempotency key → charge against a spending limit
 	ClientFee            = 'G'  // tx id, or a random key for a vault call → chain fee of self-settlement
 	ClientOtherSigner    = 'y'  // account → id of a payment that another wallet signed
+	ClientPaidRequest    = "Vr" // tx id of an own payment → hash of the payment request that it has paid
+	ClientVaultOrder     = "Vo" // hash of an idempotency key → deposit or step of an exit
 	ClientRequest        = 'r'  // note hash → payment request
 	ClientOldRequest     = 'R'  // creation time ‖ note hash → request that was evicted
 	ClientRemovedRequest = 'D'  // creation time ‖ note hash → request that was removed

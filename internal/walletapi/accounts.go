@@ -1,9 +1,12 @@
 package walletapi
 
 import (
+	"cmp"
 	"context"
+	"net/http"
 
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
@@ -28,4 +31,24 @@ func (s *service) balance(ctx context.Context, owner common.Address, assetName s
 		return doc, err
 	}
 	return document.BalanceOf(owner, &asset, &funds.Funds, funds.Block.Number), nil
+}
+
+func (h *httpAPI) listAccounts(context.Context, *http.Request) (any, error) { return h.accounts(), nil }
+
+// postAccount creates an account. It is on disk and in use before the caller sees it.
+func (h *httpAPI) postAccount(_ context.Context, r *http.Request) (any, error) {
+	if err := httpkit.ReadWithoutNulls(r, &struct{}{}); err != nil {
+		return nil, err
+	}
+	address, err := h.wallet.NewAccount()
+	return api.Account{Schema: api.AccountSchema, Address: netfile.Address(address), InUse: true}, err
+}
+
+func (h *httpAPI) showBalance(ctx context.Context, r *http.Request) (any, error) {
+	q := r.URL.Query()
+	owner, err := optionalAddress("account", document.OrNull(q.Get("account")))
+	if err != nil {
+		return nil, err
+	}
+	return h.balance(ctx, cmp.Or(owner, h.wallet.Address()), q.Get("asset"))
 }

@@ -6,11 +6,13 @@ import (
 	"strings"
 
 	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/internal/shell"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -18,12 +20,15 @@ import (
 // Limits that the errors below mention. Package client enforces them.
 const (
 	MaxRequests = 10_000  // payment requests that can be open at once
+	MaxAccounts = 65_536  // accounts of one wallet
 	MaxPayments = 100_000 // payments that count against the daily limit at once
 )
 
 // Errors of a [Wallet]. Package client exports and documents them under the same names.
 var (
 	ErrUnknownAccount  = errors.New("the wallet has no key for the account")
+	ErrTooManyAccounts = fmt.Errorf("a wallet can have at most %d accounts: run another wallet for more", MaxAccounts)
+	ErrOneAccount      = errors.New("the wallet is configured for one account: set client.all_accounts to true in its config.toml")
 	ErrRival           = errors.New("another wallet pays from the account")
 	ErrKeyReused       = errors.New("the key was already used for a different payment")
 	ErrTooManyPayments = fmt.Errorf("the limit of %d payments in 24 hours is reached", MaxPayments)
@@ -53,13 +58,19 @@ func (notePaidError) Is(target error) bool { return target == ErrNoteTaken }
 var (
 	ErrDailyLimit = errors.New("the payment exceeds the daily limit")
 	ErrExcess     = errors.New("the refund exceeds the amount that was paid")
+
+	ErrRequestCovered = errors.New("this wallet's payments with the same note already cover the payment request")
+	ErrAboveRemainder = errors.New("the amount exceeds the remainder of the payment request")
+	ErrBelowMinimum   = errors.New("the remainder of the payment request is below the network's minimum amount")
 )
 
-// AmountError means that an amount is too large. It stands for client.LimitError and client.ExcessError.
+// AmountError means that an amount does not fit. It stands for client.LimitError, client.ExcessError and
+// client.RemainderError.
 type AmountError struct {
-	Cause error // ErrDailyLimit or ErrExcess
-	Asset common.Address
-	Left  uint256.Int // the largest possible amount, in token units
+	Cause   error
+	Asset   common.Address
+	Left    uint256.Int // the largest possible amount, in token units
+	Minimum uint256.Int // the network's minimum amount, for ErrBelowMinimum
 }
 
 func (e *AmountError) Error() string {
@@ -68,9 +79,10 @@ func (e *AmountError) Error() string {
 func (e *AmountError) Unwrap() error { return e.Cause }
 
 var (
-	errOneAccount = httpkit.BadRequestf("this peer uses one account, because client.all_accounts was not set when it started")
-	errNoRequest  = errors.New("there is no payment request with that note")
-	errPruned     = errors.New("nothing was signed: this was already paid by a payment that the wallet no longer holds")
+	errNoQC         = errors.New("the payment has no QC yet")
+	errNotWithdrawn = errors.New("the withdrawal has failed")
+	errNoRequest    = errors.New("there is no payment request with that note")
+	errPruned       = errors.New("nothing was signed: this was already paid by a payment that the wallet no longer holds")
 )
 
 // contextError adds the values that hints and details refer to.
@@ -90,8 +102,8 @@ func withContext(err error, account common.Address, invoice string) error {
 	return &contextError{error: err, account: account, invoice: invoice}
 }
 
-// reply is how one front end reports an error. A hint may contain {account} and {invoice}. The zero value means that the
-// front end cannot cause the error.
+// reply is how one front end reports an error. A hint may contain {account}, {invoice} and {minimum}. The zero value
+// means that the front end cannot cause the error.
 type reply struct {
 	status     int
 	code, hint string
@@ -100,6 +112,7 @@ type reply struct {
 const (
 	requestsHint = "allegro request list shows the requests, and allegro request remove NOTE removes one"
 	invoiceHint  = "allegro invoices show {invoice} lists the payments and refunds"
+	sameKeyHint  = "repeat the request with the same key"
 	newKeyHint   = "repeat the original request, or use a new key for a new payment"
 )
 
@@ -118,6 +131,27 @@ var replies = []struct {
 	{ErrKeyReused, reply{}, reply{422, httpkit.KeyReused, newKeyHint}},
 	{ErrTooManyPayments, reply{}, reply{403, "DAILY_LIMIT", "try again later"}},
 	{ErrDailyLimit, reply{}, reply{403, "DAILY_LIMIT", "a payment counts for 24 hours; the wallet's owner sets the limit with api.daily_limit"}},
+	{ErrRequestCovered,
+		reply{409, api.CodeRepeated, "allegro tx list shows them; use --again only if they were for an earlier request"},
+		reply{409, "ALREADY_PAID", "if they were for an earlier request, send an Idempotency-Key"}},
+	{ErrAboveRemainder,
+		reply{409, api.CodeUsage, "without --amount, the command pays only the remainder"},
+		reply{409, "ABOVE_REMAINDER", "without amount, only the remainder is paid"}},
+	{ErrBelowMinimum,
+		reply{409, api.CodeUsage, "add --amount {minimum} to pay the minimum, or send the exact remainder by an ordinary transfer, as the checkout page describes"},
+		reply{409, "BELOW_MINIMUM", "set amount to details.minimum, or send the exact remainder by an ordinary transfer"}},
+	{errNoQC, reply{}, reply{409, "NO_QC", "?wait=certified waits for it"}},
+	{ErrOneAccount, reply{}, reply{409, "NO_MORE_ACCOUNTS", ""}},
+	{ErrTooManyAccounts, reply{}, reply{409, "NO_MORE_ACCOUNTS", ""}},
+
+	{errNotWithdrawn, reply{}, reply{409, "FAILED", "GET /api/v1/payments/{id} gives the reason"}},
+	{vault.ErrInvalid, reply{}, reply{400, httpkit.BadRequest, ""}},
+	{vault.ErrNoExit, reply{}, reply{409, "NO_EXIT", ""}},
+	{vault.ErrWouldFail, reply{}, reply{409, "FAILED", ""}},
+	{tempo.ErrReverted, reply{}, reply{409, "FAILED", ""}},
+	{tempo.ErrRefused, reply{}, reply{409, "FAILED", ""}},
+	{tempo.ErrNotIncluded, reply{}, reply{503, string(fastpay.TemporaryUnavailable), sameKeyHint}},
+	{tempo.ErrUnreachable, reply{}, reply{503, string(fastpay.TemporaryUnavailable), sameKeyHint}},
 
 	{ErrNoNote, reply{409, api.CodeUsage, requestsHint}, reply{}},
 	{errNoRequest, reply{404, api.CodeNotFound, "allegro request list shows the requests"}, reply{}},
@@ -179,6 +213,7 @@ func socketError(err error, network *netfile.File) error {
 	if e, ok := errors.AsType[*AmountError](err); ok {
 		if asset, listed := network.AssetByAddress(e.Asset); listed {
 			out.Message = fmt.Sprintf("%v: %s %s are left", e.Cause, netfile.FormatAmount(e.Left, asset.Decimals), asset.Symbol)
+			out.Hint = strings.ReplaceAll(out.Hint, "{minimum}", netfile.FormatAmount(e.Minimum, asset.Decimals))
 		}
 	}
 	return out
@@ -193,6 +228,9 @@ func httpError(err error) error {
 	out := &httpkit.Error{Status: r.status, Code: r.code, Message: err.Error(), Hint: r.hint}
 	if e, ok := errors.AsType[*AmountError](err); ok {
 		out.Details = map[string]any{"left": e.Left.Dec()}
+		if errors.Is(err, ErrBelowMinimum) {
+			out.Details["minimum"] = e.Minimum.Dec()
+		}
 	} else if c, ok := errors.AsType[*contextError](err); ok && c.payment != (fastpay.ID{}) {
 		out.Details = map[string]any{"tx_id": c.payment.Hex()}
 	}

@@ -76,7 +76,7 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 	mux := http.NewServeMux()
 	route := func(method, path string, need access, handle httpkit.Handler, parameters ...string) {
 		timeout := limits.Request
-		if slices.Contains(parameters, "wait") {
+		if slices.Contains(parameters, "wait") || strings.HasPrefix(path, "/vault/") {
 			timeout += httpkit.MaxWait
 		}
 		mapped := func(ctx context.Context, r *http.Request) (any, error) {
@@ -91,6 +91,14 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 	route("POST", "/invoices/{number}/refunds", payAccess, h.withWait(h.postRefund), "wait", "timeout_ms", "until")
 	route("POST", "/payments", payAccess, h.withWait(h.postPayment), "wait", "timeout_ms")
 	route("GET", "/payments/{id}", payAccess, h.withWait(h.findPayment), "wait", "timeout_ms")
+	route("GET", "/payments/{id}/qc", payAccess, h.showQC, "wait", "timeout_ms")
+	route("GET", "/payments", payAccess, h.listPayments, "limit", "cursor", "since", "until", "account", "stage")
+	route("POST", "/vault/deposits", payAccess, h.postDeposit)
+	route("POST", "/vault/withdrawals", payAccess, h.postWithdrawal)
+	route("POST", "/vault/exits", payAccess, h.postExit)
+	route("GET", "/balance", payAccess, h.showBalance, "account", "asset")
+	route("GET", "/accounts", payAccess, h.listAccounts)
+	route("POST", "/accounts", payAccess, h.postAccount)
 	route("GET", "/daily-limit", payAccess, h.showLimit)
 	route("GET", "/orders", payAccess, h.listOrders(viaHTTP), "limit", "cursor", "since", "until", "state", "payee")
 	route("GET", "/orders/{id}", payAccess, control.WithID(h.showOrder))
@@ -182,6 +190,29 @@ func (h *httpAPI) findPayment(_ context.Context, r *http.Request) (id fastpay.ID
 		err = &httpkit.Error{Status: http.StatusNotFound, Code: httpkit.NotFound, Message: fmt.Sprintf("payment %s is not known to this wallet", id)}
 	}
 	return id, false, err
+}
+
+// showQC returns the QC file of a payment, after waiting as for the payment itself.
+func (h *httpAPI) showQC(ctx context.Context, r *http.Request) (any, error) {
+	if _, err := h.withWait(h.findPayment)(ctx, r); err != nil {
+		return nil, err
+	}
+	id, _, err := h.findPayment(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if rec, _ := h.wallet.Replica().Record(id); rec.QC != nil {
+		return rec.QC.File(), nil
+	}
+	return nil, errNoQC
+}
+
+func (h *httpAPI) listPayments(_ context.Context, r *http.Request) (any, error) {
+	p, err := httpkit.ParsePage(r)
+	if err != nil {
+		return nil, err
+	}
+	return h.server.Payments(r, p, httpkit.CursorOf)
 }
 
 func (h *httpAPI) postPayment(ctx context.Context, r *http.Request) (id fastpay.ID, before bool, err error) {

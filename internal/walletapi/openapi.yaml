@@ -20,6 +20,8 @@ tags:
   - {name: invoices, description: Requesting payments}
   - {name: orders, description: Incoming payments}
   - {name: payments, description: Paying and refunding}
+  - {name: vault, description: Moving money into and out of the vault}
+  - {name: accounts, description: Accounts and balances}
   - {name: events, description: Live updates}
   - {name: operation, description: This document}
 paths:
@@ -98,7 +100,8 @@ paths:
       summary: Pays an account or a payment request
       description: |
         Repeating a key returns the first payment, unless that failed or expired. Possible errors are 403 DAILY_LIMIT,
-        422 KEY_REUSED and reject codes of the protocol, such as 402 INSUFFICIENT_FUNDS.
+        422 KEY_REUSED and reject codes of the protocol, such as 402 INSUFFICIENT_FUNDS. A payment request adds 409 with
+        ABOVE_REMAINDER, BELOW_MINIMUM or ALREADY_PAID.
       parameters:
         - {$ref: '#/components/parameters/PayKey'}
         - {$ref: '#/components/parameters/Wait'}
@@ -110,6 +113,22 @@ paths:
         '200':
           description: The payment, which has been stored durably. Its stage shows its progress.
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+    get:
+      operationId: listPayments
+      tags: [payments]
+      summary: Lists the payments from and to the wallet's accounts, newest first
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+        - {$ref: '#/components/parameters/SinceDate'}
+        - {$ref: '#/components/parameters/UntilDate'}
+        - {$ref: '#/components/parameters/Account'}
+        - {$ref: '#/components/parameters/Stage'}
+      responses:
+        '200':
+          description: A page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Payments'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/payments/{id}:
     get:
@@ -124,6 +143,113 @@ paths:
         '200':
           description: The current state of the payment.
           content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/payments/{id}/qc:
+    get:
+      operationId: getQC
+      tags: [payments]
+      summary: Returns the QC of a payment that the wallet holds
+      description: |
+        The error is 409 NO_QC while the payment is not certified.
+      parameters:
+        - {$ref: '#/components/parameters/ID'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/TimeoutMS'}
+      responses:
+        '200':
+          description: The QC file.
+          content: {application/json: {schema: {$ref: '#/components/schemas/QCFile'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/vault/deposits:
+    post:
+      operationId: deposit
+      tags: [vault]
+      summary: Moves money into the vault
+      description: |
+        Waits up to 45 seconds for a final block. After 504 DEADLINE, repeat the request with the same key. The amount and the
+        gas count against the daily limit.
+      parameters:
+        - {$ref: '#/components/parameters/VaultKey'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/VaultRequest'}}}
+      responses:
+        '200':
+          description: The deposit is final and can be spent.
+          content: {application/json: {schema: {$ref: '#/components/schemas/VaultResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/vault/withdrawals:
+    post:
+      operationId: withdraw
+      tags: [vault]
+      summary: Pays money out of the vault to the payer's own account
+      description: |
+        Waits up to 45 seconds for a final block. After 504 DEADLINE, repeat the request with the same key. A withdrawal is a
+        payment: it shares the keys of payments, and counts against the daily limit.
+      parameters:
+        - {$ref: '#/components/parameters/VaultKey'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/VaultRequest'}}}
+      responses:
+        '200':
+          description: The payment, which is final.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/vault/exits:
+    post:
+      operationId: exit
+      tags: [vault]
+      summary: Requests or completes an exit from the vault
+      description: |
+        The account cannot pay between the two steps. Its whole balance counts against the daily limit when the exit is
+        requested, and the gas of each step does. A completion can fail with 409 TOO_EARLY or NO_EXIT.
+      parameters:
+        - {$ref: '#/components/parameters/VaultKey'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ExitRequest'}}}
+      responses:
+        '200':
+          description: The step is final.
+          content: {application/json: {schema: {$ref: '#/components/schemas/VaultResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/balance:
+    get:
+      operationId: getBalance
+      tags: [accounts]
+      summary: Returns the balance of any account, by default the wallet's first
+      parameters:
+        - {$ref: '#/components/parameters/Account'}
+        - {$ref: '#/components/parameters/Asset'}
+      responses:
+        '200':
+          description: The balance at the latest finalized block.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Balance'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/accounts:
+    get:
+      operationId: listAccounts
+      tags: [accounts]
+      summary: Lists the wallet's accounts
+      responses:
+        '200':
+          description: All accounts, starting with the first.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Accounts'}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: makeAccount
+      tags: [accounts]
+      summary: Creates an account
+      description: |
+        Requires client.all_accounts; otherwise the error is 409 NO_MORE_ACCOUNTS.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, additionalProperties: false}}}
+      responses:
+        '200':
+          description: The account, which has been stored durably and is in use.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Account'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/daily-limit:
     get:
@@ -219,6 +345,10 @@ components:
     InvoiceState: {name: state, in: query, schema: {$ref: '#/components/schemas/InvoiceState'}}
     OrderState: {name: state, in: query, schema: {$ref: '#/components/schemas/OrderState'}}
     Payee: {name: payee, in: query, schema: {$ref: '#/components/schemas/Address'}}
+    Account: {name: account, in: query, schema: {$ref: '#/components/schemas/Address'}}
+    Asset: {name: asset, in: query, description: 'Address or symbol; by default the network''s first', schema: {type: string}}
+    Stage: {name: stage, in: query, schema: {$ref: '#/components/schemas/Stage'}}
+    VaultKey: {name: Idempotency-Key, in: header, required: true, description: 'Unique key for this operation', schema: {type: string}}
     Wait: {name: wait, in: query, description: 'Respond when the payment reaches this stage or a terminal one, or when timeout_ms has passed', schema: {type: string, enum: [certified, included, finalized]}}
     TimeoutMS: {name: timeout_ms, in: query, description: 'Maximum time to wait, in milliseconds', schema: {type: integer, minimum: 1, maximum: 30000, default: 5000}}
     Types: {name: types, in: query, description: 'order, invoice, or both separated by a comma; by default all types that the token may read', schema: {type: string}}
@@ -364,9 +494,10 @@ components:
       type: object
       additionalProperties: false
       properties:
-        request: {type: string, description: 'The URI of a payment request, instead of to, amount, asset and note'}
+        request: {type: string, description: 'The URI of a payment request, instead of to, asset and note'}
         to: {$ref: '#/components/schemas/Address'}
-        amount: {$ref: '#/components/schemas/Decimal'}
+        amount: {$ref: '#/components/schemas/DecimalOrAll', description: 'For a payment request, by default what this wallet has not paid of it. Only a payout can have all'}
+        payout: {type: boolean, description: 'Pay out of the vault, to the payee''s ordinary account'}
         asset: {type: string, description: 'Address or symbol; by default the network''s first'}
         note: {type: string}
         from: {$ref: '#/components/schemas/Address', description: 'One of the wallet''s accounts; by default the first'}
@@ -395,6 +526,80 @@ components:
         state: {enum: [sent, final, conflicted, void]}
         stage: {$ref: '#/components/schemas/StageOrEmpty'}
         made_unix_micros: {$ref: '#/components/schemas/Decimal'}
+    DecimalOrAll: {type: string, pattern: '^(0|[1-9][0-9]*|all)$'}
+    VaultRequest:
+      type: object
+      additionalProperties: false
+      required: [amount]
+      properties:
+        amount: {$ref: '#/components/schemas/DecimalOrAll', description: 'With all, everything that is not needed for fees'}
+        asset: {type: string, description: 'Address or symbol; by default the network''s first'}
+        from: {$ref: '#/components/schemas/Address', description: 'One of the wallet''s accounts; by default the first'}
+    ExitRequest:
+      type: object
+      additionalProperties: false
+      required: [step]
+      properties:
+        step: {enum: [request, complete]}
+        asset: {type: string, description: 'Address or symbol; by default the network''s first'}
+        from: {$ref: '#/components/schemas/Address', description: 'One of the wallet''s accounts; by default the first'}
+    VaultResult:
+      type: object
+      additionalProperties: false
+      required: [schema, vault, account, chain_tx_hash, amount, exit_time, done_before]
+      properties:
+        schema: {const: allegro.vault/v1}
+        vault: {$ref: '#/components/schemas/Address'}
+        account: {$ref: '#/components/schemas/Address'}
+        chain_tx_hash: {$ref: '#/components/schemas/HashOrNull', description: 'Null if the exit was already pending'}
+        amount: {$ref: '#/components/schemas/DecimalOrNull', description: 'Deposited or paid out; null for the request of an exit'}
+        exit_time: {$ref: '#/components/schemas/DecimalOrNull', description: 'Chain seconds from which a requested exit can be completed'}
+        exit_reserve: {$ref: '#/components/schemas/Decimal', description: 'Left outside by a deposit, for the gas of an exit'}
+        done_before: {type: boolean, description: 'True if an earlier request with this key sent the transaction'}
+    Account:
+      type: object
+      additionalProperties: false
+      required: [schema, address, in_use]
+      properties:
+        schema: {const: allegro.account/v1}
+        address: {$ref: '#/components/schemas/Address'}
+        in_use: {const: true}
+    Accounts:
+      type: object
+      additionalProperties: false
+      required: [schema, accounts]
+      properties:
+        schema: {const: allegro.client_accounts/v1}
+        accounts: {type: array, items: {$ref: '#/components/schemas/Address'}}
+    Payments:
+      type: object
+      additionalProperties: false
+      required: [schema, payments, next_cursor]
+      properties:
+        schema: {const: allegro.txs/v1}
+        payments: {type: array, items: {$ref: '#/components/schemas/Payment'}}
+        next_cursor: {$ref: '#/components/schemas/TextOrNull'}
+    SignedDecimal: {type: string, pattern: '^-?(0|[1-9][0-9]*)$'}
+    Balance:
+      type: object
+      additionalProperties: false
+      required: [schema, account, asset, symbol, decimals, confirmed, certified_in, certified_out, spendable, spendable_in_all, height]
+      properties:
+        schema: {const: allegro.balance/v1}
+        account: {$ref: '#/components/schemas/Address'}
+        asset: {$ref: '#/components/schemas/Address'}
+        symbol: {type: string}
+        decimals: {type: integer, minimum: 0}
+        confirmed: {$ref: '#/components/schemas/Decimal', description: 'Balance on the chain, or in the vault if the network has one'}
+        certified_in: {$ref: '#/components/schemas/Decimal', description: 'Pending credits with a QC'}
+        certified_out: {$ref: '#/components/schemas/Decimal', description: 'Pending payments of the account, with their fees'}
+        spendable: {$ref: '#/components/schemas/SignedDecimal', description: 'Most that the next payment can spend, including its fee'}
+        spendable_in_all: {$ref: '#/components/schemas/SignedDecimal', description: 'Most that several consecutive payments can spend; a single one can cite at most 8 incoming payments'}
+        height: {$ref: '#/components/schemas/Decimal', description: 'Height of the finalized block at which the balance was read'}
+        fee: {$ref: '#/components/schemas/Decimal', description: 'Fee for every payment. Omitted if 0'}
+        surcharge: {$ref: '#/components/schemas/Decimal', description: 'Additional fee for a payment that creates state on the chain. Omitted if 0'}
+        outside: {$ref: '#/components/schemas/Decimal', description: 'Balance outside the vault. Omitted in a network without a vault'}
+        exiting: {const: true, description: 'Present only while an exit from the vault is pending; nothing is spendable then'}
     DailyLimit:
       type: object
       additionalProperties: false

@@ -25,15 +25,15 @@ import (
 type payInput struct {
 	From    *string `json:"from"`
 	To      string  `json:"to"`
-	Amount  string  `json:"amount"`
+	Amount  *string `json:"amount"`
 	Asset   *string `json:"asset"`
 	Note    string  `json:"note"`
-	Request string  `json:"request"` // URI of a payment request, in place of To, Amount, Asset and Note
+	Request string  `json:"request"` // URI of a payment request, in place of To, Asset and Note
+	Payout  bool    `json:"payout"`
 
 	parents planner.Parents
 	key     string // idempotency key; a payment request has a default
-	payout  bool
-	again   bool // pay even if the request was paid, or if an identical payment is pending
+	again   bool   // pay even if the request was paid, or if an identical payment is pending
 }
 
 // pay makes a payment. before reports that an earlier call has made it, and nothing was signed now.
@@ -55,15 +55,15 @@ func (s *service) pay(ctx context.Context, via frontEnd, in *payInput) (id fastp
 
 // orderOf validates a payment that names its payee and amount.
 func (s *service) orderOf(ctx context.Context, via frontEnd, from common.Address, in *payInput) (o planner.Order, err error) {
-	o = planner.Order{From: from, Note: in.Note, Parents: in.parents, Payout: in.payout}
+	o = planner.Order{From: from, Note: in.Note, Parents: in.parents, Payout: in.Payout}
 	if o.To, err = httpkit.ParseAddress("to", in.To); err != nil {
 		return o, err
 	}
-	if in.payout && s.server.File.Chain.Lane != netfile.VaultLane {
+	if in.Payout && s.server.File.Chain.Lane != netfile.VaultLane {
 		return o, httpkit.BadRequestf("a payout requires a network with a vault: pay without payout")
 	}
-	text := &in.Amount
-	if in.payout && strings.EqualFold(in.Amount, "all") {
+	text := cmp.Or(in.Amount, new(""))
+	if in.Payout && isAll(*text) {
 		text = nil
 	}
 	asset, err := optionalAsset(in.Asset, "")
@@ -74,6 +74,11 @@ func (s *service) orderOf(ctx context.Context, via frontEnd, from common.Address
 	if o.Asset, amount, err = s.money(via, asset, text); err != nil {
 		return o, err
 	}
+	if amount == nil && in.key != "" { // a retry must not compute the amount again
+		if amount, err = s.wallet.AmountOfKey(in.key); err != nil {
+			return o, err
+		}
+	}
 	if amount == nil {
 		o.Amount, err = vault.Withdrawable(ctx, s.wallet, s.server.Rules, from, o.Asset)
 		return o, err
@@ -82,51 +87,53 @@ func (s *service) orderOf(ctx context.Context, via frontEnd, from common.Address
 	return o, nil
 }
 
+func isAll(amount string) bool { return strings.EqualFold(amount, "all") }
+
+// RequestOrder has the fields of client.RequestOrder.
+type RequestOrder struct {
+	From    common.Address
+	Amount  *uint256.Int
+	Key     string
+	Again   bool
+	Parents *planner.Parents
+}
+
 // payRequest pays the URI of a payment request.
 func (s *service) payRequest(ctx context.Context, via frontEnd, from common.Address, in *payInput) (id fastpay.ID, before bool, err error) {
-	if in.payout {
+	if in.Payout {
 		return id, false, httpkit.BadRequestf("a payment request is paid inside the vault: leave out payout")
 	}
-	if cmp.Or(in.To, in.Amount, in.Note) != "" || in.Asset != nil && *in.Asset != "" {
-		return id, false, httpkit.BadRequestf("a payment request already names the payee and the amount: leave out to, asset, amount and note")
+	if cmp.Or(in.To, in.Note) != "" || in.Asset != nil && *in.Asset != "" {
+		return id, false, httpkit.BadRequestf("a payment request already names the payee, the asset and the note: leave out to, asset and note")
 	}
 	r, err := request.Parse(in.Request)
 	if err != nil {
 		return id, false, invalid(err)
 	}
-	key := cmp.Or(in.key, s.wallet.RequestKey(&r))
-	order, unpayable := s.wallet.OrderFrom(from, &r)
-	if unpayable == nil {
-		order.Parents = in.parents
-		return s.submit(ctx, via, order, key, in.again)
-	}
-	if via.limited {
-		// A retry gets its original payment even if the request has expired in the meantime.
-		order = planner.Order{From: from, To: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: r.Note}
-		if id, before, err = s.wallet.PaidLimited(key, order); before || err != nil {
-			return id, before, err
+	o := RequestOrder{From: from, Key: in.key, Again: in.again, Parents: &in.parents}
+	if in.Amount != nil {
+		if _, o.Amount, err = s.money(via, r.Asset.Hex(), in.Amount); err != nil {
+			return id, false, err
 		}
-	} else if errors.Is(unpayable, request.ErrOtherNetwork) {
-		unpayable = fmt.Errorf("%w (%s)", unpayable, s.server.Home.NetworkPath())
 	}
-	return id, false, invalid(unpayable)
+	id, before, err = s.wallet.PayRemainder(ctx, &r, o, via.limited)
+	if err == nil || errors.Is(err, ErrKeyReused) {
+		return id, before, err
+	}
+	if _, unpayable := s.wallet.OrderFrom(from, &r); unpayable != nil {
+		if !via.limited && errors.Is(unpayable, request.ErrOtherNetwork) {
+			unpayable = fmt.Errorf("%w (%s)", unpayable, s.server.Home.NetworkPath())
+		}
+		err = invalid(unpayable)
+	}
+	return id, false, err
 }
 
 // submit signs an order unless it is a duplicate. With a key, a duplicate returns the first payment. Without one, an
 // order that is identical to a pending payment is an error.
 func (s *service) submit(ctx context.Context, via frontEnd, o planner.Order, key string, again bool) (id fastpay.ID, before bool, err error) {
-	switch {
-	case via.limited:
+	if via.limited {
 		return s.wallet.PayLimited(ctx, key, o)
-	case key != "" && again:
-		id, err = s.wallet.PayAgain(ctx, key, o)
-		return id, false, err
-	case key != "":
-		// The key is that of a payment request, which counts as paid whichever of the wallet's accounts has paid it.
-		if id, before, err = s.wallet.PayOnce(ctx, key, o); errors.Is(err, ErrKeyReused) {
-			err = nil
-		}
-		return id, before, err
 	}
 	if first, repeats := s.wallet.Repeats(o); repeats && !again {
 		return id, false, &api.Error{

@@ -38,12 +38,11 @@ type Wallet interface {
 	Address() common.Address
 	Accounts() []common.Address
 	AddAccounts(keys ...*ecdsa.PrivateKey) error
+	NewAccount() (common.Address, error)
 	Balance(ctx context.Context, owner, asset common.Address) (planner.Funds, error)
 	Rival(account common.Address) (id fastpay.ID, found bool)
 	Resume(account common.Address) error
 	Pay(ctx context.Context, o planner.Order) (fastpay.ID, error)
-	PayOnce(ctx context.Context, key string, o planner.Order) (id fastpay.ID, before bool, err error)
-	PayAgain(ctx context.Context, key string, o planner.Order) (fastpay.ID, error)
 	Repeats(o planner.Order) (first fastpay.ID, repeats bool)
 	OrderFrom(account common.Address, r *request.Request) (planner.Order, error)
 	NewRequestTo(account, asset common.Address, amount uint256.Int, note string, expires uint64) (request.Request, error)
@@ -57,9 +56,9 @@ type Wallet interface {
 type Books interface {
 	// CheckAccount returns an error that wraps [ErrUnknownAccount] if the wallet has no key for an account.
 	CheckAccount(account common.Address) error
+	// AwaitChain waits until the wallet's funds reflect the block that the chain node now reports as final.
+	AwaitChain(ctx context.Context) error
 
-	// RequestKey returns the idempotency key under which a payment request is paid by default.
-	RequestKey(r *request.Request) string
 	AddRequest(r request.Request, now time.Time) error
 	// FindRequest returns the payment request with a note hash, after removing it if remove is set.
 	FindRequest(note common.Hash, remove bool) (doc api.PaymentRequest, ok bool, err error)
@@ -73,9 +72,13 @@ type Books interface {
 
 	// MakeRefund pays a refund, and counts it against the daily limit if limited is set.
 	MakeRefund(ctx context.Context, o RefundOrder, limited bool) (id fastpay.ID, before bool, err error)
-	// PayLimited is PayOnce within the daily limit. PaidLimited returns the earlier payment for a key, and never pays.
+	// PayLimited is PayOnce within the daily limit. AmountOfKey returns the amount that a key has paid, or nil.
 	PayLimited(ctx context.Context, key string, o planner.Order) (id fastpay.ID, before bool, err error)
-	PaidLimited(key string, o planner.Order) (id fastpay.ID, paid bool, err error)
+	AmountOfKey(key string) (*uint256.Int, error)
+	// PayRemainder is PayRequest, within the daily limit if limited is set.
+	PayRemainder(ctx context.Context, r *request.Request, o RequestOrder, limited bool) (id fastpay.ID, before bool, err error)
+	// VaultLimited executes an order within the daily limit, once for each key, and returns when its effect is final.
+	VaultLimited(ctx context.Context, key string, o VaultOrder) (result VaultResult, before bool, err error)
 	DailyLimit(asset common.Address) (limit, left uint256.Int, err error)
 }
 

@@ -30,6 +30,7 @@ func (s socketAPI) routes(m *control.Mux) {
 		})
 	}
 	route("GET", api.RouteBalance, control.WithTimeout(s.showBalance))
+	route("GET", api.RouteFinal, control.WithTimeout(s.awaitChain))
 	route("GET", api.RouteAccounts, func(context.Context, *http.Request) (any, error) { return s.accounts(), nil })
 	route("POST", api.RouteAccounts, control.WithBody(s.useAccounts))
 	route("POST", api.RouteResume, control.WithBody(s.resume))
@@ -58,10 +59,14 @@ func (s socketAPI) showBalance(ctx context.Context, r *http.Request) (any, error
 	return doc, s.server.ExplainTimeout(err, "the balance could not be read")
 }
 
+func (s socketAPI) awaitChain(ctx context.Context, _ *http.Request) (any, error) {
+	return struct{}{}, s.server.ExplainTimeout(s.wallet.AwaitChain(ctx), "the peer has not processed the finalized block")
+}
+
 // useAccounts loads accounts that were added to the home directory after the client started.
 func (s socketAPI) useAccounts(_ context.Context, req *api.UseAccount) (any, error) {
 	if !s.server.Home.Config().UsesAllAccounts() {
-		return nil, errOneAccount
+		return nil, httpkit.BadRequestf("this peer uses one account, because client.all_accounts was not set when it started")
 	}
 	var keys []*ecdsa.PrivateKey
 	for _, account := range append([]netfile.Address{req.Account}, req.More...) {
@@ -90,8 +95,8 @@ func (s socketAPI) resume(_ context.Context, req *api.ResumeRequest) (any, error
 
 func (s socketAPI) postPayment(ctx context.Context, req *api.PayRequest) (any, error) {
 	in := payInput{
-		From: document.OrNull(req.From), To: req.To, Amount: req.Amount, Asset: document.OrNull(req.Asset), Note: req.Note, Request: req.Request,
-		parents: planner.Parents{Auto: req.Auto}, payout: req.Payout, again: req.Again,
+		From: document.OrNull(req.From), To: req.To, Amount: document.OrNull(req.Amount), Asset: document.OrNull(req.Asset), Note: req.Note, Request: req.Request,
+		parents: planner.Parents{Auto: req.Auto}, Payout: req.Payout, again: req.Again,
 	}
 	for _, text := range req.Parents {
 		id, err := control.ParseID(text)

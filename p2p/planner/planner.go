@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -38,6 +39,7 @@ type Planner struct {
 	next     *pendingBlock  // the block for the next turn; nil if there is no newer one
 	pinned   chan struct{}  // closed when the first block is pinned
 	firstPin sync.Once
+	closed   atomic.Bool
 
 	// turn guards the fields below. It is a channel, not a mutex, because its holder may call the chain node and
 	// waiting must be cancellable.
@@ -172,6 +174,9 @@ func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("no finalized block has been received yet: %w", ctx.Err())
 	}
+	if p.closed.Load() {
+		return nil, replica.ErrClosed
+	}
 	select {
 	case p.turn <- struct{}{}:
 	case <-ctx.Done():
@@ -179,6 +184,13 @@ func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 	}
 	p.advance()
 	return &Turn{p, p.cfg.Rules.CommitteeAt(p.snap.Block().Time)}, nil
+}
+
+// Close makes waiting and later calls of [Planner.Take] return [replica.ErrClosed]. Call it when no more blocks will be
+// pinned.
+func (p *Planner) Close() {
+	p.closed.Store(true)
+	p.firstPin.Do(func() { close(p.pinned) })
 }
 
 // Release ends the turn.

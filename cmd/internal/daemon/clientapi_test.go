@@ -42,7 +42,11 @@ func TestClientAPIRefuses(t *testing.T) {
 		office.fails(path, "", 404, "NOT_FOUND")
 	}
 
-	web.call("/invoices", `{"number":"7","amount":"1"}`, 200)
+	uri := decoded[api.Invoice](t, web.call("/invoices", `{"number":"7","amount":"1"}`, 200)).URI
+	for _, path := range []string{"/vault/deposits", "/vault/withdrawals", "/vault/exits"} {
+		require.Contains(t, office.fails(path, "{}", 400, "BAD_REQUEST").Message, "Idempotency-Key")
+	}
+	office.fails("/accounts", "{}", 409, "NO_MORE_ACCOUNTS")
 	const other = `"0x70997970C51812dc3A010C7d01b50e0d17dc79C8"`
 	const payment = `{"to":` + other + `,"amount":"1"}`
 	office.key("k").fails("/payments", payment, 403, "DAILY_LIMIT")
@@ -70,7 +74,20 @@ func TestClientAPIRefuses(t *testing.T) {
 		{"/payments", `{"to":` + other + `,"amount":"1","asset":null}`, "asset is null"},
 		{"/payments", `{"to":` + other + `,"amount":"1","asset":""}`, "asset is empty"},
 		{"/payments", `{"amount":"1"}`, "to:"},
-		{"/payments", `{"request":"x","amount":"1"}`, "leave out"},
+		{"/payments", `{"request":"x","note":"1"}`, "leave out"},
+		{"/payments", `{"request":"` + uri + `","amount":""}`, "amount"},
+		{"/payments", `{"request":"` + uri + `","amount":null}`, "amount is null"},
+		{"/payments", `{"to":` + other + `,"amount":"1","payout":null}`, "payout is null"},
+		{"/payments", `{"to":` + other + `,"amount":"1","payout":true}`, "requires a network with a vault"},
+		{"/vault/deposits", `{"amount":"1"}`, "has no vault"},
+		{"/vault/deposits", `{}`, "amount"},
+		{"/vault/deposits", `{"amount":""}`, "amount"},
+		{"/vault/deposits", `{"amount":"NaN"}`, "amount"},
+		{"/vault/deposits", `{"amount":null}`, "amount is null"},
+		{"/vault/deposits", `{"amount":"1","from":""}`, "from:"},
+		{"/vault/deposits", `{"amount":"1","asset":""}`, "asset is empty"},
+		{"/vault/withdrawals", `{"amount":null}`, "amount is null"},
+		{"/vault/exits", `{}`, "step"},
 		{"/payments?wait=long", payment, "certified"},
 		{"/orders?state=paid", "", "reversed"},
 		{"/events?since=7", "", "event id"},

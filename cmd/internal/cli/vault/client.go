@@ -5,14 +5,18 @@ import (
 	"crypto/ecdsa"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
@@ -60,7 +64,29 @@ func withVault(ctx context.Context, cmd *cli.Command, budget vault.Budget, actio
 	if err == nil {
 		err = action(v)
 	}
+	if err == nil && !cmd.IsSet("out") {
+		v.awaitPeer(ctx)
+	}
 	return v.exitError(err)
+}
+
+// peerTimeout limits how long a command waits for the home's peer to process its transaction.
+const peerTimeout = 15 * time.Second
+
+// awaitPeer waits until the home's running wallet has processed the finalized block, so that the next command sees the
+// effect of this one.
+func (v *vaultClient) awaitPeer(ctx context.Context) {
+	if v.home.Config().Node.Role != p2p.RoleClient {
+		return
+	}
+	peer := cli.DialNow(ctx, v.home)
+	if peer == nil {
+		return
+	}
+	defer peer.Close()
+	if err := peer.Get(ctx, api.RouteFinal, "", url.Values{"timeout": {peerTimeout.String()}}, &struct{}{}); err != nil {
+		cli.Note(v.cmd, "the running peer may not show this yet: %v", err)
+	}
 }
 
 // unlock decrypts the key of the home's account.

@@ -19,7 +19,8 @@ func Command() *cli.Command {
 		Usage: "deposit into a network's vault, withdraw or exit from it, and settle payments",
 		Description: "A network with lane \"vault\" keeps its funds in a contract, so a payer cannot take back a certified payment.\n" +
 			"Except for withdraw, these commands send chain transactions from the home's account, which pays the gas from its\n" +
-			"balance outside the vault. With --out, another account can pay the gas: see sponsor.",
+			"balance outside the vault. With --out, another account can pay the gas: see sponsor. A command returns when\n" +
+			"its effect is final.",
 		Commands: []*cli.Command{
 			{
 				Name: "deposit", Usage: "deposit funds from the home's account into the vault", ArgsUsage: "AMOUNT|all",
@@ -32,7 +33,7 @@ func Command() *cli.Command {
 				Name: "withdraw", Usage: "withdraw funds from the vault through the validators", ArgsUsage: "AMOUNT|all",
 				Description: "The network's fee is charged in addition to AMOUNT. With all, the amount is the spendable balance less that fee.",
 				Flags: cli.HomeFlags(
-					cli.AssetFlag(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "maximum `DURATION` to wait for a block"},
+					cli.AssetFlag(), &cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "maximum `DURATION` to wait for a final block"},
 				),
 				Action: cli.WithHome(wallet.Withdraw),
 			},

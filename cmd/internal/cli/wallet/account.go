@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
+	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -68,13 +69,6 @@ func AccountCommand() *cli.Command {
 			accountResumeCommand(),
 		},
 	}
-}
-
-// accountDocument is the JSON output of account new and account import.
-type accountDocument struct {
-	Schema  string          `json:"schema"`
-	Address netfile.Address `json:"address"`
-	InUse   bool            `json:"in_use"` // by the peer, after a restart at the latest
 }
 
 // accountsDocument is the JSON output of account show.
@@ -146,7 +140,7 @@ func addAccounts(ctx context.Context, cmd *cli.Command, asJSON bool, verb string
 	}
 	inUse, err := useAccounts(ctx, cmd, h, added)
 	for i := 0; i < len(added) && err == nil; i++ {
-		err = cli.Result(cmd, asJSON, accountDocument{"allegro.account/v1", added[i], inUse}, "%s account %s", verb, added[i])
+		err = cli.Result(cmd, asJSON, api.Account{Schema: api.AccountSchema, Address: added[i], InUse: inUse}, "%s account %s", verb, added[i])
 	}
 	return cmp.Or(err, cli.HomeError(stopped))
 }

@@ -25,8 +25,9 @@ func PayCommand() *cli.Command {
 		Usage: "pay an account or a payment request, and wait for confirmation", ArgsUsage: "[URI]",
 		Description: "The payment is stored before it is sent, so a running peer completes it even if this command is interrupted. If no\n" +
 			"peer is running, the command starts a temporary one.\n\n" +
-			"URI is a payment request, allegro:0x…, as printed by allegro request; put it in quotes. It specifies the payee and\n" +
-			"the amount. The command refuses a request that has expired or is for another network, and an --amount that differs.\n" +
+			"URI is a payment request, allegro:0x…, as printed by allegro request; put it in quotes. The command pays its amount\n" +
+			"less the parts that this wallet has paid. If another payer or an ordinary transfer has paid a part, state the\n" +
+			"remainder with --amount. A request that has expired or is for another network is refused.\n" +
 			"If a request was already paid, the command reports that payment and exits according to its stage. With --to,\n" +
 			"every command pays, unless an identical payment is still waiting for a quorum, which suggests an accidental repeat.\n\n" +
 			"Exit codes: 0 the stage was reached; 4 timeout, or the payment expired; 5 refused or failed; 7 a conflicting\n" +
@@ -105,7 +106,7 @@ func payRequest(cmd *cli.Command, h *home.Home, contacts contacts.Book) (*api.Pa
 		if err != nil {
 			return nil, nil, err
 		}
-		req.Request, peers = r.String(), r.Peers
+		req.Request, req.Amount, peers = r.String(), cmd.String("amount"), r.Peers
 	} else {
 		for _, name := range []string{"to", "amount"} {
 			if cmd.String(name) == "" {
@@ -156,8 +157,14 @@ func (p *paymentFlow) pay(ctx context.Context, req *api.PayRequest) error {
 		return SubmitError(p.inTokens(err, req), ctx.Err() != nil, cli.HomeArg(p.session.Home.Dir()))
 	}
 	doc := paid.Payment
-	if paid.Before {
+	r, err := request.Parse(req.Request)
+	switch part := err == nil && doc.Amount != r.Amount.Dec(); {
+	case paid.Before && part:
+		cli.Note(p.cmd, "payment %s has already paid %s of this request: nothing was signed", doc.TxID, format.Amount(doc.Amount, doc.Decimals, doc.Symbol))
+	case paid.Before:
 		cli.Note(p.cmd, "%s", repeatedText(&doc))
+	case part && req.Amount == "":
+		cli.Note(p.cmd, "this wallet has already paid a part of the requested %s, so this payment is for the remainder", format.Amount(r.Amount.Dec(), doc.Decimals, doc.Symbol))
 	}
 	return p.track(ctx, doc, deadline)
 }

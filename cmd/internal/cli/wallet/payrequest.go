@@ -16,6 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 )
 
 // readRequest parses a payment request and checks it against the home's network file and account and the local clock.
@@ -58,15 +59,15 @@ func requestHint(arg string) string {
 	return "copy the whole request again, and put it in quotes: 'allegro:0x…'"
 }
 
-// checkAmount returns an error if --amount differs from the requested amount.
+// checkAmount returns an error if --amount is invalid or exceeds the requested amount.
 func checkAmount(file *netfile.File, r *request.Request, text string) error {
 	asset, _ := file.AssetByAddress(r.Asset) // Payer.Check has verified the asset
 	units, err := netfile.ParseAmount(text, asset.Decimals)
 	if err != nil {
 		return cli.Usagef("--amount: %w", err)
 	}
-	if units != r.Amount {
-		return cli.Usagef("the payment request is for %s %s, but --amount is %s: leave out --amount to pay the requested amount",
+	if minimum := uint256.Int(asset.MinAmount); units.Gt(&r.Amount) && units.Gt(&minimum) {
+		return cli.Usagef("the payment request is for %s %s, but --amount is %s: without --amount, the command pays only the remainder",
 			netfile.FormatAmount(r.Amount, asset.Decimals), asset.Symbol, text)
 	}
 	return nil
