@@ -1,12 +1,16 @@
 package devchain
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/common/math"
 	"github.com/ethereum/go-ethereum/rpc"
 	"github.com/holiman/uint256"
 )
@@ -26,6 +30,9 @@ func (a *ethAPI) BlockNumber() hexutil.Uint64 { return hexutil.Uint64(a.chain.he
 // Syncing always returns false.
 func (a *ethAPI) Syncing() bool { return false }
 
+// Accounts returns an empty list, because the chain holds no keys.
+func (a *ethAPI) Accounts() []common.Address { return []common.Address{} }
+
 // GasPrice returns the base fee of the next block.
 func (a *ethAPI) GasPrice() hexutil.Uint64 {
 	return hexutil.Uint64(a.chain.cfg.baseFee(a.chain.head().header))
@@ -33,6 +40,58 @@ func (a *ethAPI) GasPrice() hexutil.Uint64 {
 
 // MaxPriorityFeePerGas returns 0, as Tempo does while blocks have room.
 func (a *ethAPI) MaxPriorityFeePerGas() hexutil.Uint64 { return 0 }
+
+// Limits of eth_feeHistory, as on a real node.
+const (
+	maxFeeHistory  = 1_024
+	maxPercentiles = 100
+)
+
+// feeHistoryJSON is the result of eth_feeHistory.
+type feeHistoryJSON struct {
+	OldestBlock  hexutil.Uint64   `json:"oldestBlock"`
+	BaseFee      []hexutil.Uint64 `json:"baseFeePerGas,omitempty"` // also of the block after the newest
+	GasUsedRatio []float64        `json:"gasUsedRatio"`
+	Reward       [][]hexutil.U256 `json:"reward,omitempty"`
+}
+
+// FeeHistory returns the fees of up to count retained blocks that end at newest, with the tips at the given percentiles
+// of each block's gas.
+func (a *ethAPI) FeeHistory(count math.HexOrDecimal64, newest rpc.BlockNumber, percentiles *[]float64) (*feeHistoryJSON, error) {
+	var wanted []float64
+	if percentiles != nil {
+		wanted = *percentiles
+	}
+	if len(wanted) > maxPercentiles || !slices.IsSorted(wanted) || len(wanted) > 0 && (wanted[0] < 0 || wanted[len(wanted)-1] > 100) {
+		return nil, withCode(codeInvalidParams, fmt.Errorf("percentiles must be at most %d ascending numbers from 0 to 100", maxPercentiles))
+	}
+	last, err := a.chain.byNumber(newest)
+	if err != nil {
+		return nil, err
+	}
+	if last == nil {
+		return nil, withCode(codeInvalidParams, errors.New("request beyond head block"))
+	}
+	var blocks []*block
+	for b := last; b != nil && len(blocks) < int(min(count, maxFeeHistory)); b = a.chain.blockByHash(b.header.ParentHash) {
+		blocks = append(blocks, b)
+	}
+	out := &feeHistoryJSON{GasUsedRatio: []float64{}}
+	if len(blocks) == 0 {
+		return out, nil
+	}
+	slices.Reverse(blocks)
+	out.OldestBlock = hexutil.Uint64(blocks[0].number())
+	for _, b := range blocks {
+		out.BaseFee = append(out.BaseFee, hexutil.Uint64(b.header.BaseFee.Uint64()))
+		out.GasUsedRatio = append(out.GasUsedRatio, float64(b.header.GasUsed)/float64(b.header.GasLimit))
+		if len(wanted) > 0 {
+			out.Reward = append(out.Reward, b.tips(wanted))
+		}
+	}
+	out.BaseFee = append(out.BaseFee, hexutil.Uint64(a.chain.cfg.baseFee(last.header)))
+	return out, nil
+}
 
 // GetBlockByNumber returns a block, or null if it does not exist yet.
 func (a *ethAPI) GetBlockByNumber(number rpc.BlockNumber, full bool) (any, error) {
@@ -110,16 +169,12 @@ func (a *ethAPI) GetTransactionReceipt(hash common.Hash) jsonChunks {
 }
 
 // GetTransactionByHash returns an included or pending transaction, or null.
-func (a *ethAPI) GetTransactionByHash(hash common.Hash) *transactionJSON {
+func (a *ethAPI) GetTransactionByHash(hash common.Hash) any {
 	b, tx, s := a.chain.find(hash)
 	if s == nil {
 		return nil
 	}
-	out := newTransactionJSON(s)
-	if tx != nil {
-		out.include(b, tx)
-	}
-	return out
+	return newTransactionJSON(b, tx, s)
 }
 
 // SendRawTransaction adds a signed transaction to the pool, or to the sub-block lane of this endpoint's validator, and
@@ -128,6 +183,41 @@ func (a *ethAPI) GetTransactionByHash(hash common.Hash) *transactionJSON {
 func (a *ethAPI) SendRawTransaction(raw hexutil.Bytes) (common.Hash, error) {
 	hashes, errs := a.chain.submit([][]byte{raw}, a.server.lane)
 	return hashes[0], withCode(codeRejected, errs[0])
+}
+
+// maxSyncWait is the longest time that eth_sendRawTransactionSync waits, as on a real node.
+const maxSyncWait = 30 * time.Second
+
+// SendRawTransactionSync is like SendRawTransaction, but waits for the receipt and returns it (EIP-7966).
+func (a *ethAPI) SendRawTransactionSync(ctx context.Context, raw hexutil.Bytes, millis *math.HexOrDecimal64) (jsonChunks, error) {
+	hash, err := a.SendRawTransaction(raw)
+	if err != nil {
+		return nil, err
+	}
+	wait := maxSyncWait
+	if millis != nil && *millis > 0 && uint64(*millis) < uint64(wait.Milliseconds()) {
+		wait = time.Duration(*millis) * time.Millisecond
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	err = a.chain.feed.subscribe(func(blocks <-chan *block) {
+		defer cancel()
+		for open := true; open && !a.chain.includes(hash); {
+			select {
+			case _, open = <-blocks:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}, cancel)
+	if err != nil {
+		return nil, withCode(codeLimit, fmt.Errorf("transaction %s was added to the pool, but cannot be awaited: %w", hash, err))
+	}
+	<-ctx.Done()
+	if !a.chain.includes(hash) {
+		return nil, withCode(codeTimeout, fmt.Errorf("transaction %s was added to the pool, but not included within %s", hash, wait))
+	}
+	return a.GetTransactionReceipt(hash), nil
 }
 
 // placeholderBalance is the native balance that Tempo reports for every account, although it has no native currency. It
@@ -139,13 +229,22 @@ func (a *ethAPI) GetBalance(common.Address, *rpc.BlockNumberOrHash) hexutil.U256
 	return placeholderBalance
 }
 
-// GetTransactionCount returns the protocol nonce of an account.
+// GetTransactionCount returns the protocol nonce of an account. With the tag pending it counts the account's pending
+// transactions too, so that a wallet can send several for one block.
 func (a *ethAPI) GetTransactionCount(account common.Address, ref *rpc.BlockNumberOrHash) (hexutil.Uint64, error) {
+	var pending map[uint64]bool
+	if ref != nil && ref.BlockNumber != nil && *ref.BlockNumber == rpc.PendingBlockNumber {
+		pending = a.chain.pendingNonces(account) // before the state, so that a new block cannot hide a transaction from both
+	}
 	w, err := a.chain.stateAt(ref)
 	if err != nil {
 		return 0, err
 	}
-	return hexutil.Uint64(w.protocolNonce(account)), w.err
+	nonce := w.protocolNonce(account)
+	for pending[nonce] {
+		nonce++
+	}
+	return hexutil.Uint64(nonce), w.err
 }
 
 // GetCode returns the code of an account. The code of a precompile is 0xef.
@@ -184,44 +283,4 @@ func (s *slotNumber) UnmarshalText(text []byte) error {
 	}
 	*s = slotNumber(common.BytesToHash(b))
 	return nil
-}
-
-// callJSON is the call object of eth_call. Fees and gas limits are ignored.
-type callJSON struct {
-	From  *common.Address `json:"from"`
-	To    *common.Address `json:"to"`
-	Value *hexutil.Big    `json:"value"`
-	Data  hexutil.Bytes   `json:"data"`
-	Input hexutil.Bytes   `json:"input"`
-}
-
-// callGas is the gas limit of a call that is not charged.
-const callGas = 1 << 62
-
-// Call runs a call on the state after a block and returns its result, without changing state. A revert is an error with
-// code 3 and the revert data.
-func (a *ethAPI) Call(args callJSON, ref *rpc.BlockNumberOrHash) (hexutil.Bytes, error) {
-	input := args.Input
-	if input == nil {
-		input = args.Data
-	}
-	switch {
-	case args.To == nil:
-		return nil, withCode(codeInvalidParams, unsupported("contract creation"))
-	case args.Value != nil && args.Value.ToInt().Sign() != 0:
-		return nil, withCode(codeInvalidParams, errors.New("native value transfer not allowed in Tempo mode"))
-	}
-	b, w, err := a.chain.blockAndState(ref)
-	if err != nil {
-		return nil, err
-	}
-	f := frame{world: w, gas: &gasMeter{limit: callGas}, fork: a.chain.cfg.Fork, chainID: a.chain.cfg.ChainID, header: b.header}
-	if args.From != nil {
-		f.caller = *args.From
-	}
-	result, err := f.call(*args.To, input)
-	if w.err != nil {
-		return nil, withCode(codeNotFound, w.err)
-	}
-	return result, err
 }

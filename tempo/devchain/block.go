@@ -10,8 +10,6 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/ethereum/go-ethereum/trie"
-
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // blockGasLimit is Tempo's block gas limit. It bounds the number of payments in a block.
@@ -81,8 +79,8 @@ func seal(cfg Config, db state.Database, header *types.Header, w *world, txs []*
 	return b, nil
 }
 
-// transactionList and receiptList provide the 0x76 encodings for a block's tries. go-ethereum's own lists do not
-// support that type.
+// transactionList and receiptList provide the encodings for a block's tries. go-ethereum's own lists do not support
+// type 0x76.
 type (
 	transactionList []*includedTx
 	receiptList     []*includedTx
@@ -97,11 +95,13 @@ func (l transactionList) EncodeIndex(i int, w *bytes.Buffer) { w.Write(l[i].raw)
 // Len implements [types.DerivableList].
 func (l receiptList) Len() int { return len(l) }
 
-// EncodeIndex implements [types.DerivableList]. It writes the consensus form of receipt i: the type byte, then the list
-// of status, cumulative gas, bloom and logs.
+// EncodeIndex implements [types.DerivableList]. It writes the consensus form of receipt i: the type byte unless it is a
+// legacy transaction's, then the list of status, cumulative gas, bloom and logs.
 func (l receiptList) EncodeIndex(i int, w *bytes.Buffer) {
 	r := l[i].receipt
-	w.WriteByte(tx76.Type)
+	if r.Type != types.LegacyTxType {
+		w.WriteByte(r.Type)
+	}
 	buffer := rlp.NewEncoderBuffer(w)
 	list := buffer.List()
 	buffer.WriteUint64(r.Status)

@@ -227,6 +227,19 @@ func (c *Chain) pending(hash common.Hash) (*signedTx, bool) {
 	return nil, false
 }
 
+// pendingNonces returns the protocol nonces that an account's transactions in the pool use.
+func (c *Chain) pendingNonces(account common.Address) map[uint64]bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	nonces := make(map[uint64]bool)
+	for _, s := range c.pool.queue {
+		if s.sender == account && s.tx.NonceKey.IsZero() {
+			nonces[s.tx.Nonce] = true
+		}
+	}
+	return nonces
+}
+
 // errKnown is anvil's response to a transaction that is already pending.
 var errKnown = errors.New("transaction already imported")
 
@@ -307,6 +320,12 @@ func (c *Chain) find(hash common.Hash) (*block, *includedTx, *signedTx) {
 	return nil, nil, s
 }
 
+// includes reports whether a retained block has a transaction.
+func (c *Chain) includes(hash common.Hash) bool {
+	b, _, _ := c.find(hash)
+	return b != nil
+}
+
 // append makes a block the latest, removes the transactions in done from the pools, prunes old blocks and notifies the
 // subscribers.
 func (c *Chain) append(b *block, done map[common.Hash]bool) {
@@ -350,3 +369,9 @@ func (c *Chain) pruneBlocks() {
 }
 
 func (c *Chain) now() time.Time { return c.cfg.Now() }
+
+// pruned reports whether a block's receipts and logs count as pruned. Like a Tempo 1.13 node with --full or --minimal,
+// the chain keeps the header and responds as if the block had no logs. The caller must not hold mu.
+func (c *Chain) pruned(b *block) bool {
+	return c.cfg.KeepReceipts > 0 && b.number()+uint64(c.cfg.KeepReceipts) <= c.head().number()
+}

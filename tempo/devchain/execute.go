@@ -9,7 +9,6 @@ import (
 	"github.com/holiman/uint256"
 
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // verdict is the decision about a pending transaction while a block is built.
@@ -120,13 +119,13 @@ func (x *executor) include(s *signedTx) {
 	deposit := tempo.Fee(tx.Gas, price)
 	x.move(token, s.payer, tempo.FeeManager, deposit) // cannot fail: canPay checked a price at least as high
 	x.consumeNonce(s)
-	used, created, success := x.execute(s)
+	used, created, failure := x.execute(s)
 	fee := tempo.Fee(used, price)
 	x.move(token, tempo.FeeManager, s.payer, new(uint256.Int).Sub(deposit, fee))
 	if !fee.IsZero() {
 		x.log(tempo.Transfer{Token: token, From: s.payer, To: tempo.FeeManager, Amount: *fee}.Log())
 	}
-	x.add(s, token, used, success, price)
+	x.add(s, token, used, failure == nil, price)
 	if created != nil {
 		x.txs[len(x.txs)-1].receipt.ContractAddress = *created
 	}
@@ -149,25 +148,24 @@ func (x *executor) add(s *signedTx, feeToken common.Address, used uint64, succes
 }
 
 // execute runs a transaction's calls atomically. created is the address of the contract that it created, if any.
-func (x *executor) execute(s *signedTx) (used uint64, created *common.Address, success bool) {
+func (x *executor) execute(s *signedTx) (used uint64, created *common.Address, err error) {
 	meter := &gasMeter{limit: s.tx.Gas}
 	before := x.snapshot()
-	err := meter.charge(intrinsicGas(s))
+	err = meter.charge(intrinsicGas(s))
 	if err == nil {
 		f := frame{world: x.world, caller: s.sender, gas: meter, fork: x.fork, chainID: x.chainID, header: x.header}
 		created, err = f.batch(s.tx)
 	}
 	if err != nil {
 		x.revert(before)
-		return meter.used, nil, false
 	}
-	return meter.used, created, true
+	return meter.used, created, err
 }
 
 // receipt returns the receipt of the transaction that just ran. seal adds the block hash later.
 func (x *executor) receipt(s *signedTx, used uint64, success bool, price *uint256.Int) *types.Receipt {
 	r := &types.Receipt{
-		Type:              tx76.Type,
+		Type:              s.txType(),
 		Status:            types.ReceiptStatusFailed,
 		CumulativeGasUsed: x.gas,
 		Logs:              x.finish(),

@@ -1,7 +1,10 @@
 package devchain
 
 import (
+	"slices"
+
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/holiman/uint256"
 
@@ -41,6 +44,26 @@ func priceOf(tx *tx76.Transaction, baseFee uint64) *uint256.Int {
 		price.Set(&tx.MaxFeePerGas)
 	}
 	return price
+}
+
+// tips returns the effective tip at each of the ascending percentiles of the block's gas, or zeros for an empty block.
+func (b *block) tips(percentiles []float64) []hexutil.U256 {
+	tips := make([]hexutil.U256, len(percentiles))
+	if len(b.txs) == 0 {
+		return tips
+	}
+	txs := slices.SortedFunc(slices.Values(b.txs), func(x, y *includedTx) int {
+		return x.receipt.EffectiveGasPrice.Cmp(y.receipt.EffectiveGasPrice)
+	})
+	baseFee, gas := b.header.BaseFee.Uint64(), txs[0].receipt.GasUsed
+	for i, p := range percentiles {
+		for len(txs) > 1 && float64(gas) < float64(b.header.GasUsed)*p/100 {
+			txs = txs[1:]
+			gas += txs[0].receipt.GasUsed
+		}
+		tips[i] = hexutil.U256(*new(uint256.Int).SubUint64(priceOf(txs[0].tx, baseFee), baseFee))
+	}
+	return tips
 }
 
 // feeToken returns the token in which a transaction's fee is paid. In order of precedence, that is the transaction's

@@ -1,8 +1,6 @@
 package devchain
 
 import (
-	"math/big"
-
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
@@ -84,9 +82,7 @@ func newBlockJSON(b *block, full bool) *blockJSON {
 			out.Transactions[i] = tx.hash
 			continue
 		}
-		shown := newTransactionJSON(tx.signedTx)
-		shown.include(b, tx)
-		out.Transactions[i] = shown
+		out.Transactions[i] = newTransactionJSON(b, tx, tx.signedTx)
 	}
 	return out
 }
@@ -103,23 +99,45 @@ type tupleJSON struct {
 	StorageKeys []common.Hash  `json:"storageKeys"`
 }
 
-// transactionJSON is a 0x76 transaction. It has no top-level to, value or input; these belong to its calls.
-type transactionJSON struct {
-	Hash                 common.Hash     `json:"hash"`
-	BlockHash            *common.Hash    `json:"blockHash"`
-	BlockNumber          *hexutil.Big    `json:"blockNumber"`
-	TransactionIndex     *hexutil.Uint   `json:"transactionIndex"`
-	Type                 hexutil.Uint64  `json:"type"`
-	From                 common.Address  `json:"from"`
-	ChainID              hexutil.Uint64  `json:"chainId"`
+// commonJSON holds the fields that all transaction types have. Those about its block are null while it is pending.
+type commonJSON struct {
+	Hash             common.Hash    `json:"hash"`
+	BlockHash        *common.Hash   `json:"blockHash"`
+	BlockNumber      *hexutil.Big   `json:"blockNumber"`
+	TransactionIndex *hexutil.Uint  `json:"transactionIndex"`
+	Type             hexutil.Uint64 `json:"type"`
+	From             common.Address `json:"from"`
+	ChainID          hexutil.Uint64 `json:"chainId"`
+	GasPrice         *hexutil.Big   `json:"gasPrice,omitempty"`
+	Gas              hexutil.Uint64 `json:"gas"`
+	Nonce            hexutil.Uint64 `json:"nonce"`
+}
+
+// newTransactionJSON returns a transaction in the format of its type. b and included are nil while it is pending.
+func newTransactionJSON(b *block, included *includedTx, s *signedTx) any {
+	shared := commonJSON{
+		Hash: s.hash, Type: hexutil.Uint64(s.txType()), From: s.sender, ChainID: hexutil.Uint64(s.tx.ChainID),
+		Gas: hexutil.Uint64(s.tx.Gas), Nonce: hexutil.Uint64(s.tx.Nonce),
+	}
+	if included != nil {
+		index := hexutil.Uint(included.receipt.TransactionIndex)
+		shared.BlockHash, shared.BlockNumber, shared.TransactionIndex = &b.hash, (*hexutil.Big)(b.header.Number), &index
+		shared.GasPrice = (*hexutil.Big)(included.receipt.EffectiveGasPrice)
+	}
+	if s.ethereum != nil {
+		return newEthereumJSON(shared, s.ethereum)
+	}
+	return newTempoJSON(shared, s)
+}
+
+// tempoJSON is a 0x76 transaction. It has no top-level to, value or input; these belong to its calls.
+type tempoJSON struct {
+	commonJSON
 	MaxPriorityFeePerGas hexutil.U256    `json:"maxPriorityFeePerGas"`
 	MaxFeePerGas         hexutil.U256    `json:"maxFeePerGas"`
-	GasPrice             *hexutil.Big    `json:"gasPrice,omitempty"`
-	Gas                  hexutil.Uint64  `json:"gas"`
 	Calls                []txCallJSON    `json:"calls"`
 	AccessList           []tupleJSON     `json:"accessList"`
 	NonceKey             hexutil.U256    `json:"nonceKey"`
-	Nonce                hexutil.Uint64  `json:"nonce"`
 	ValidBefore          *hexutil.Uint64 `json:"validBefore"`
 	ValidAfter           *hexutil.Uint64 `json:"validAfter"`
 	FeeToken             *common.Address `json:"feeToken"`
@@ -129,20 +147,15 @@ type transactionJSON struct {
 	Signature            *signatureJSON  `json:"signature"`
 }
 
-func newTransactionJSON(s *signedTx) *transactionJSON {
+func newTempoJSON(shared commonJSON, s *signedTx) *tempoJSON {
 	tx := s.tx
-	out := &transactionJSON{
-		Hash:                 s.hash,
-		Type:                 tx76.Type,
-		From:                 s.sender,
-		ChainID:              hexutil.Uint64(tx.ChainID),
+	out := &tempoJSON{
+		commonJSON:           shared,
 		MaxPriorityFeePerGas: hexutil.U256(tx.MaxPriorityFeePerGas),
 		MaxFeePerGas:         hexutil.U256(tx.MaxFeePerGas),
-		Gas:                  hexutil.Uint64(tx.Gas),
 		Calls:                make([]txCallJSON, len(tx.Calls)),
 		AccessList:           make([]tupleJSON, len(tx.AccessList)),
 		NonceKey:             hexutil.U256(tx.NonceKey),
-		Nonce:                hexutil.Uint64(tx.Nonce),
 		ValidBefore:          optional(tx.ValidBefore),
 		ValidAfter:           optional(tx.ValidAfter),
 		FeeToken:             tx.FeeToken,
@@ -160,15 +173,6 @@ func newTransactionJSON(s *signedTx) *transactionJSON {
 		out.FeePayerSignature.Type = ""
 	}
 	return out
-}
-
-// include adds the fields of an included transaction.
-func (t *transactionJSON) include(b *block, tx *includedTx) {
-	index := hexutil.Uint(tx.receipt.TransactionIndex)
-	t.BlockHash = &b.hash
-	t.BlockNumber = (*hexutil.Big)(new(big.Int).Set(b.header.Number))
-	t.TransactionIndex = &index
-	t.GasPrice = (*hexutil.Big)(tx.receipt.EffectiveGasPrice)
 }
 
 // optional returns nil for 0, which means unset.

@@ -7,8 +7,9 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// JSON-RPC error codes (EIP-1474).
+// JSON-RPC error codes (EIP-1474 and EIP-7966).
 const (
+	codeTimeout       = 4
 	codeInvalidParams = -32602
 	codeNotFound      = -32001
 	codeRejected      = -32003

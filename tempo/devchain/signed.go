@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -13,17 +14,29 @@ import (
 
 // signedTx is an immutable transaction whose signatures have been verified.
 type signedTx struct {
-	tx     *tx76.Transaction
-	raw    []byte // the wire form
-	hash   common.Hash
-	sender common.Address
-	kind   tx76.Kind
-	payer  common.Address // the fee payer: the sponsor, or else the sender
+	tx       *tx76.Transaction
+	ethereum *types.Transaction // the original, if tx was converted from one of Ethereum's own types
+	raw      []byte             // the wire form
+	hash     common.Hash
+	sender   common.Address
+	kind     tx76.Kind
+	payer    common.Address // the fee payer: the sponsor, or else the sender
+}
+
+// txType returns the EIP-2718 type of the wire form.
+func (s *signedTx) txType() uint8 {
+	if s.ethereum != nil {
+		return s.ethereum.Type()
+	}
+	return tx76.Type
 }
 
 // verify decodes a transaction and recovers its sender and fee payer. Like a node, it normalizes a v of 0 or 1 to 27 or
 // 28, and hashes the normalized encoding.
 func verify(raw []byte) (*signedTx, error) {
+	if isEthereum(raw) {
+		return verifyEthereum(raw)
+	}
 	tx, err := tx76.Decode(raw)
 	if err != nil {
 		return nil, err
