@@ -181,6 +181,10 @@ func (t *Tx) Amount() uint256.Int { return t.env.Amount }
 // Signature returns the payer's signature in the chain's encoding. Do not modify.
 func (t *Tx) Signature() []byte { return t.signature }
 
+// HasEscapes reports whether the payer's signature is a passkey's whose client data has escape sequences. Peers up to
+// release 2a65eff cannot verify such a payment (section 3).
+func (t *Tx) HasEscapes() bool { return tx76.HasEscapes(t.signature) }
+
 // Encode returns the canonical bytes `[envelope, signature]`. They are computed on each call, because storing them
 // would take a sixth of a payment's memory.
 func (t *Tx) Encode() []byte {

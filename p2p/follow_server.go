@@ -54,6 +54,7 @@ func (n *Node) serveSubscriber(ctx context.Context, stream network.Stream) error
 		if err := wire.Decode("follow", data, &b); err != nil {
 			return err
 		}
+		w.escapes.Store(b.Escapes)
 		n.subscribers.add(w, b.Accounts, b.Relay)
 	}
 }

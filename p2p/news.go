@@ -43,10 +43,11 @@ type Refusal struct {
 
 // The follow stream (docs/formats.md) stays open. The wallet sends
 //
-//	[[account20 …], relay]
+//	[[account20 …], relay, escapes]
 //
-// to subscribe to more accounts. If relay is set, it receives the votes of all validators, not only the peer's own. The
-// peer sends
+// to subscribe to more accounts. If relay is set, it receives the votes of all validators, not only the peer's own.
+// Only if escapes is set does it receive payments with [fastpay.Tx.HasEscapes]: earlier releases, which omit the field,
+// would close the stream. The peer sends
 //
 //	[[fastpay_tx …], [excerpt …], [[tx_id32, code, text, retryable] …], missed, accounts]
 //
@@ -59,6 +60,7 @@ const followFrame = 8192
 type followBody struct {
 	Accounts []common.Address
 	Relay    bool
+	Escapes  bool            `rlp:"optional"`
 	Further  extensionFields `rlp:"tail"`
 }
 

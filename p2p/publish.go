@@ -12,9 +12,9 @@ import (
 
 // PublishPayments gossips verified payments of a joined committee, in as many messages as necessary. A nil error means
 // only that they were queued; submit and sync recover lost messages. An identical message is not sent again within two
-// minutes.
+// minutes. Payments and parents with [fastpay.Tx.HasEscapes] are left out.
 func (n *Node) PublishPayments(ctx context.Context, committeeID common.Hash, payments []fastpay.Payment) error {
-	groups, err := splitPayments(payments)
+	groups, err := splitPayments(withoutEscapes(payments))
 	if err != nil {
 		return err
 	}
@@ -36,8 +36,12 @@ func (n *Node) PublishHead(ctx context.Context, h *fastpay.Head) error {
 	return n.gossip.publish(ctx, h.CommitteeID(), gossip.Head, h.Encode(), n.gossip.lacks.getOwn()...)
 }
 
-// PublishEvidence queues proof of an equivocation for gossip.
+// PublishEvidence queues proof of an equivocation for gossip, unless one of its payments has
+// [fastpay.Tx.HasEscapes].
 func (n *Node) PublishEvidence(ctx context.Context, e *fastpay.Evidence) error {
+	if evidenceHasEscapes(e) {
+		return nil
+	}
 	return n.gossip.publish(ctx, e.CommitteeID(), gossip.Evidence, e.Encode())
 }
 

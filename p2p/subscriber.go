@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
@@ -18,6 +19,7 @@ type subscriber struct {
 	metrics  *metrics
 	accounts map[common.Address]struct{} // guarded by subscriberSet.mu
 	relay    bool                        // it has requested all validators' votes; guarded by subscriberSet.mu
+	escapes  atomic.Bool                 // it can verify payments with [fastpay.Tx.HasEscapes]
 
 	wake  wake.Signal   // notified when there is something to send
 	ended chan struct{} // closed when the subscriber is removed
@@ -63,11 +65,13 @@ func (w *subscriber) confirm(accounts int) {
 	w.wake.Notify()
 }
 
-// sendVotes queues an excerpt of votes together with their payments.
+// sendVotes queues an excerpt of votes together with those of their payments that the subscriber can verify.
 func (w *subscriber) sendVotes(payments []*fastpay.Tx, excerpt interface{ Encode() []byte }, votes int) {
 	news := make([]update, 0, len(payments)+1)
 	for _, tx := range payments {
-		news = append(news, update{tx: tx, bytes: len(tx.Encode())})
+		if w.escapes.Load() || !tx.HasEscapes() {
+			news = append(news, update{tx: tx, bytes: len(tx.Encode())})
+		}
 	}
 	w.enqueue(append(news, update{votes: excerpt, payments: votes, bytes: proofBytes + voteBytes*votes})...)
 }

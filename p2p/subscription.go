@@ -250,7 +250,7 @@ func (f *subscription) sendAccounts(ctx context.Context, to io.Writer) error {
 		f.mu.Unlock()
 		for first || len(list) > 0 || relay != relayed {
 			some := list[:min(len(list), followFrame)]
-			if err := wire.WriteFrame(to, wire.Encode(&followBody{Accounts: some, Relay: relay}), wire.Follow.MaxRequest); err != nil {
+			if err := wire.WriteFrame(to, wire.Encode(&followBody{Accounts: some, Relay: relay, Escapes: true}), wire.Follow.MaxRequest); err != nil {
 				return err
 			}
 			list, sent, relayed, first = list[len(some):], sent+len(some), relay, false

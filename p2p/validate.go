@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -103,6 +104,9 @@ func (g *gossipRouter) checkEvidence(c *fastpay.Committee, from PeerID, data []b
 	if err := inTopic(c, err, e); err != nil {
 		return err
 	}
+	if evidenceHasEscapes(e) {
+		return errEscapes
+	}
 	return g.sink.GossipEvidence(from, e)
 }
 
@@ -121,6 +125,9 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 		} else if fastpay.Classify(errs[i]).Verdict == fastpay.VerdictReject {
 			return errs[i]
 		}
+	}
+	if slices.ContainsFunc(good, paymentHasEscapes) {
+		return errEscapes
 	}
 	if g.wallet {
 		return gossip.Worst(errs) // only a Tail reads these; the wallet's own payments arrive on the follow stream

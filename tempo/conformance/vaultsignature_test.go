@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/passkeytest"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 )
@@ -113,6 +114,27 @@ func TestVaultSignatures(t *testing.T) {
 			require.Equal(t, map[bool]vault.Result{true: vault.Settled, false: vault.Signature}[cases[i].valid], result, cases[i].name)
 		}
 		require.Equal(t, seq, s.inside(s.carol).Balance.Uint64())
+	})
+}
+
+// The contract accepts all escape sequences in client data that peers accept.
+func TestVaultEscapedClientData(t *testing.T) {
+	inVaults(t, func(t *testing.T, s *vaultFixture) {
+		key := passkeytest.New(t, "phone")
+		s.settle(s.order(s.alice, person{address: key.Address}, 0, dollars(1)))
+		var list []order
+		var names []string
+		for _, v := range passkeytest.Vectors(t) {
+			if v.Valid {
+				o := s.order(s.alice, s.carol, uint64(len(list)), uint256.NewInt(1), func(e *fastpay.Envelope) { e.Sender = key.Address })
+				o.Signature = key.Sign(o.id, v.Text)
+				list, names = append(list, o), append(names, v.Name)
+			}
+		}
+		for i, result := range s.settle(list...) {
+			require.Equal(t, vault.Settled, result, names[i])
+		}
+		require.EqualValues(t, len(list), s.inside(s.carol).Balance.Uint64())
 	})
 }
 

@@ -9,12 +9,14 @@ import (
 	"encoding/base64"
 	"fmt"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 
+	"github.com/allegro-p2p/allegro/internal/passkeytest"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
@@ -154,6 +156,39 @@ func authData(flags byte) []byte {
 	return data
 }
 
+// The TypeScript verifier and package conformance use the same vectors.
+func TestWebAuthnEscapes(t *testing.T) {
+	key := passkeytest.New(t, "phone")
+	for _, v := range passkeytest.Vectors(t) {
+		t.Run(v.Name, func(t *testing.T) {
+			sig := key.Sign(digest, v.Text)
+			if !v.Valid {
+				mustRefuse(t, sig, "client data")
+				return
+			}
+			mustRecover(t, sig, key.Address, tx76.WebAuthn)
+			if got, want := tx76.HasEscapes(sig), strings.Contains(string(v.Text), `\`); got != want {
+				t.Errorf("HasEscapes = %t, want %t", got, want)
+			}
+		})
+	}
+}
+
+// A backslash in the binary parts of a signature is not an escape sequence.
+func TestHasEscapesReadsOnlyClientData(t *testing.T) {
+	slashes := func(n int) []byte { return bytes.Repeat([]byte{'\\'}, n) }
+	for _, sig := range [][]byte{
+		nil,
+		append([]byte{2}, slashes(64)...),
+		append([]byte{1}, slashes(129)...),
+		slices.Concat([]byte{2}, slashes(37), []byte("{}"), slashes(128)),
+	} {
+		if tx76.HasEscapes(sig) {
+			t.Errorf("HasEscapes(%x) = true", sig)
+		}
+	}
+}
+
 func TestWebAuthn(t *testing.T) {
 	key := newP256(t)
 	challenge := base64.RawURLEncoding.EncodeToString(digest[:])
@@ -185,7 +220,8 @@ func TestWebAuthn(t *testing.T) {
 		{"challenge twice", strings.Replace(good, `"origin"`, `"challenge":"AAAA","origin"`, 1), `member "challenge" twice`},
 		{"type as number", strings.Replace(good, `"webauthn.get"`, `7`, 1), `member "type" is not`},
 		{"nested only", `{"a":` + good + `}`, "missing"},
-		{"escape", strings.Replace(good, "https:", `https:\/`, 1), "escape sequences"},
+		{"escape in a name", strings.Replace(good, "origin", `\u006frigin`, 1), "escape sequences"},
+		{"escape in the type", strings.Replace(good, ".get", `\u002eget`, 1), "escape sequences"},
 		{"not JSON", good + "}", "not JSON"},
 		{"two documents", good + good, "not JSON"},
 		{"array", "[" + good + "]", "not a JSON object"},

@@ -69,15 +69,17 @@ func checkAuthenticatorFlags(flags byte) error {
 // checkClientData requires the JSON object of an assertion whose challenge is hash.
 //
 // It accepts only a subset of JSON, so that no other parser can see a different challenge in the same bytes or reject
-// them: valid UTF-8, no escape sequences, and each of the two required members exactly once, in its exact spelling.
+// them: valid Unicode, no escape sequence in the name of a member of that object, and each of the two required members
+// exactly once, with a value in its exact spelling. Other values may have escape sequences, which Android uses for the
+// slashes of the origin.
 func checkClientData(data []byte, hash common.Hash) error {
 	switch {
 	case !utf8.Valid(data):
 		return errors.New("not UTF-8")
 	case !json.Valid(data):
 		return errors.New("not JSON")
-	case bytes.IndexByte(data, '\\') >= 0:
-		return errors.New("escape sequences are not accepted")
+	case hasUnpairedSurrogate(data):
+		return errors.New("an escape sequence is an unpaired surrogate")
 	}
 	want := map[string]string{
 		"type":      "webauthn.get",
@@ -89,9 +91,9 @@ func checkClientData(data []byte, hash common.Hash) error {
 		return errors.New("not a JSON object")
 	}
 	for dec.More() {
-		token, err := dec.Token()
+		token, err := literalToken(dec, data)
 		if err != nil {
-			return err
+			return fmt.Errorf("name of a member: %w", err)
 		}
 		name, _ := token.(string)
 		expected, known := want[name]
@@ -105,7 +107,11 @@ func checkClientData(data []byte, hash common.Hash) error {
 			return fmt.Errorf("member %q twice", name)
 		}
 		seen[name] = true
-		if value, err := dec.Token(); err != nil || value != expected {
+		value, err := literalToken(dec, data)
+		if err != nil {
+			return fmt.Errorf("member %q: %w", name, err)
+		}
+		if value != expected {
 			return fmt.Errorf("member %q is not %q", name, expected)
 		}
 	}
@@ -113,6 +119,49 @@ func checkClientData(data []byte, hash common.Hash) error {
 		return errors.New("member \"type\" or \"challenge\" missing")
 	}
 	return nil
+}
+
+// literalToken returns the next token of a decoder that reads data. It fails if the token has an escape sequence.
+func literalToken(dec *json.Decoder, data []byte) (json.Token, error) {
+	begin := dec.InputOffset()
+	token, err := dec.Token()
+	if err == nil && bytes.IndexByte(data[begin:dec.InputOffset()], '\\') >= 0 {
+		return nil, errors.New("escape sequences are not accepted")
+	}
+	return token, err
+}
+
+// hasUnpairedSurrogate reports whether valid JSON has an escape sequence for half of a UTF-16 surrogate pair. Parsers
+// disagree about those (RFC 8259, section 8.2).
+func hasUnpairedSurrogate(data []byte) bool {
+	const escapeLength = len(`\ud800`)
+	for i := 0; i < len(data); i++ {
+		if data[i] != '\\' {
+			continue
+		}
+		switch {
+		case startsWithSurrogate(data[i:], "89abAB") && startsWithSurrogate(data[i+escapeLength:], "cdefCDEF"):
+			i += 2*escapeLength - 1
+		case startsWithSurrogate(data[i:], "89abcdefABCDEF"):
+			return true
+		default:
+			i++ // the escaped character may be a backslash
+		}
+	}
+	return false
+}
+
+// startsWithSurrogate reports whether data starts with \ud or \uD, followed by one of the given digits.
+func startsWithSurrogate(data []byte, digits string) bool {
+	return len(data) > 3 && (string(data[:3]) == `\ud` || string(data[:3]) == `\uD`) && bytes.ContainsAny(data[3:4], digits)
+}
+
+// HasEscapes reports whether sig is a WebAuthn signature whose client data has escape sequences. It does not verify
+// the signature.
+func HasEscapes(sig []byte) bool {
+	const begin = 1 + authDataLength
+	end := len(sig) - webAuthnMin
+	return end > begin && sig[0] == markWebAuthn && bytes.IndexByte(sig[begin:end], '\\') >= 0
 }
 
 // skipValue consumes one JSON value of bounded depth from dec.

@@ -1,5 +1,6 @@
 import type { Batch, Hex, Network, Verdict } from '../verifier/index.ts';
 import { invalid, splitPayments, verdictOf } from '../verifier/index.ts';
+import { hasEscapes } from '../verifier/webauthn.ts';
 import type { Board } from './board.ts';
 import type { Drops } from './drops.ts';
 import type { Kind } from './host.ts';
@@ -57,6 +58,7 @@ export class Judge {
       case 'evidence': {
         const e = this.network.parseEvidence(data);
         inTopic(committeeId, e.a.envelope.committeeId);
+        if (hasEscapes(e.a.signature) || hasEscapes(e.b.signature)) return false;
         return this.board.addOffence(e.key);
       }
     }
@@ -74,6 +76,7 @@ export class Judge {
         return [];
       }
     });
+    if (payments.some((p) => [p, ...p.parents].some(({ tx }) => hasEscapes(tx.signature)))) return false;
     let news = false;
     for (const p of payments) {
       for (const qc of p.parents) news = this.board.addQC(qc) || news;

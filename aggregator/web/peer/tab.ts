@@ -1,5 +1,6 @@
 import type { Connection } from '@libp2p/interface';
 import { accountOf, checkFee, type Committee, fileOf, type Hex, isHex, Lane, Network, type NetworkJSON, Refusal, signTx } from '../verifier/index.ts';
+import { hasEscapes } from '../verifier/webauthn.ts';
 import { forBrowsers } from './addresses.ts';
 import { Board } from './board.ts';
 import { CatchUp } from './catchup.ts';
@@ -172,7 +173,8 @@ export class Tab implements TabPeer {
     this.journal.add(payment);
     this.send(payment);
     // Gossip is for those that submits do not reach: the payment is on its way without it.
-    void this.host.services.pubsub.publish(`${committee.topicPrefix}/tx`, encodePayload(encodePayments([payment]), this.reach.members(committee))).catch(() => this.drops.count('requests_failed'));
+    const gossiped: Outgoing = { tx, parents: payment.parents.filter((qc) => !hasEscapes(qc.tx.signature)) };
+    void this.host.services.pubsub.publish(`${committee.topicPrefix}/tx`, encodePayload(encodePayments([gossiped]), this.reach.members(committee))).catch(() => this.drops.count('requests_failed'));
     return tx.id;
   }
 

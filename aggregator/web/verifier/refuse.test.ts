@@ -60,7 +60,7 @@ test('client data of WebAuthn: what two readers could see differently is refused
   for (const text of [`${good}}`, ` ${good} , "origin" : "http://a{b}[c],:" ,"n":-1.5e3,"o":{"type":"x"}}`, nested(16)]) assert.equal(digest(text).length, 32);
   for (const text of [
     `${good},"type":"webauthn.get"}`, `${good},"challenge":"x"}`, '{"type":"webauthn.get"}', `{"type":"webauthn.create","challenge":"${challenge}"}`,
-    `{"type":["webauthn.get"],"challenge":"${challenge}"}`, `${good},"a":"\\u0041"}`, `${good}`, `[${good}}]`, '"x"', '{}', nested(17), `\uFEFF${good}}`,
+    `{"type":["webauthn.get"],"challenge":"${challenge}"}`, `${good},"\\u0041":"a"}`, `${good}`, `[${good}}]`, '"x"', '{}', nested(17), `\uFEFF${good}}`,
     `${good}}x`, concat(new TextEncoder().encode(`${good},"a":"`), Uint8Array.of(0xff), new TextEncoder().encode('"}')),
   ]) {
     assert.throws(() => digest(text), Error, String(text));

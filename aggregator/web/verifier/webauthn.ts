@@ -20,13 +20,21 @@ export function webAuthnDigest(data: Uint8Array, hash: Uint8Array): Uint8Array {
   return sha256(concat(data.slice(0, authDataLength), sha256(clientData)));
 }
 
+/** hasEscapes reports whether a signature is a passkey's whose client data has escape sequences. Such a payment is never gossiped (section 3). */
+export function hasEscapes(signature: Uint8Array): boolean {
+  return signature[0] === 0x02 && signature.subarray(1 + authDataLength, -128).includes(0x5c);
+}
+
 function checkClientData(data: Uint8Array, hash: Uint8Array): void {
   const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data);
   JSON.parse(text);
-  if (text.includes('\\')) throw new Error('client data has escape sequences');
+  for (const [, unpaired] of text.matchAll(/\\(?:ud[89ab]..\\ud[c-f]|(ud[89a-f])|.)/gi)) {
+    if (unpaired) throw new Error('client data has an unpaired surrogate');
+  }
   const want = new Map([['type', 'webauthn.get'], ['challenge', base64url(hash)]]);
   const seen = new Set<string>();
   for (const [name, value, depth] of members(text)) {
+    if (name.includes('\\')) throw new Error('client data has an escape sequence in a name');
     const expected = want.get(name);
     if (expected === undefined) {
       if (depth > maxDepth) throw new Error(`client data is nested deeper than ${maxDepth}`);
@@ -41,11 +49,10 @@ function checkClientData(data: Uint8Array, hash: Uint8Array): void {
 
 /**
  * members returns the members of a JSON object, doubles included, as JSON.parse does not:
- * name, value as it is written, and how deep that is nested. The text is valid JSON
- * without escape sequences.
+ * name and value as they are written, and how deep that is nested. The text is valid JSON.
  */
 function members(text: string): [name: string, value: string, depth: number][] {
-  const tokens = text.match(/"[^"]*"|[{}[\]:,]|[^\s{}[\]:,"]+/g) ?? [];
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[{}[\]:,]|[^\s{}[\]:,"]+/g) ?? [];
   if (tokens[0] !== '{') throw new Error('client data is not a JSON object');
   const out: [string, string, number][] = [];
   for (let i = 1; i < tokens.length - 1; ) {
