@@ -7,8 +7,8 @@ import { maxSignature } from './limits.ts';
 import { addressOf } from './transaction.ts';
 import { webAuthnDigest } from './webauthn.ts';
 
-const secp256k1Order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
-const p256Order = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
+export const secp256k1Order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+export const p256Order = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 
 /**
  * recoverSender verifies a payer's signature over a hash completely and returns the

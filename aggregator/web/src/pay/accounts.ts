@@ -3,7 +3,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { keep, kept } from '../state/kept.ts';
 import { knowNew } from '../state/peer.ts';
 import { demoAccounts, network, tabAccount } from '../state/store.ts';
-import type { Wallet } from './wallet.ts';
+import { addressesOf, connect, unableWallets, type Wallet } from './wallet.ts';
 
 /** An account with what signs for it. */
 export type Payer =
@@ -18,6 +18,26 @@ const PUBLIC_CHAINS = [4217, 42424, 42429, 42431];
 
 /** Accounts that wallets have shown. */
 export const walletAccounts = signal<{ address: string; wallet: Wallet }[]>([]);
+
+/** Sets the account of a wallet, or removes it. Another account may be able to sign where the last one was not. */
+export function setWalletAccount(wallet: Wallet, address: string | undefined): void {
+  const others = walletAccounts.value.filter((w) => w.wallet.id !== wallet.id);
+  if (walletAccounts.value.some((w) => w.wallet.id === wallet.id && w.address.toLowerCase() === address?.toLowerCase())) return;
+  walletAccounts.value = address === undefined ? others : [...others, { address, wallet }];
+  unableWallets.value = new Map([...unableWallets.value].filter(([id]) => id !== wallet.id));
+}
+
+/** The wallets whose changes of account the page follows. */
+const followed = new WeakSet<Wallet>();
+
+/** Connects a wallet, adds its account to {@link payers}, and keeps that in step with the wallet. */
+export async function addWalletAccount(wallet: Wallet): Promise<Payer> {
+  const address = await connect(wallet);
+  setWalletAccount(wallet, address);
+  if (!followed.has(wallet)) wallet.provider.on?.('accountsChanged', (list) => setWalletAccount(wallet, addressesOf(list)[0]));
+  followed.add(wallet);
+  return { kind: 'wallet', name: wallet.name, address, wallet };
+}
 
 /**
  * Whether this tab may hold a key of its own: a key in a page's storage is no place for

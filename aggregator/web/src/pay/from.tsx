@@ -2,11 +2,12 @@
 import { useSignal } from '@preact/signals';
 import { spendable } from '../state/balances.ts';
 import { link, nameOf, tab, tabPeer } from '../state/store.ts';
-import { atRisk, makeTabAccount, mayHoldKey, payers, walletAccounts, type Payer } from './accounts.ts';
+import { addWalletAccount, atRisk, makeTabAccount, mayHoldKey, payers, walletAccounts, type Payer } from './accounts.ts';
 import { Backup, Restore } from './backup.tsx';
-import { connect, wallets, type Wallet } from './wallet.ts';
+import { wallets } from './wallet.ts';
 
-export const keyOf = (p: Payer) => `${p.kind === 'wallet' ? p.wallet.id : p.kind} ${p.address}`;
+/** A wallet stays chosen when its account changes. */
+export const keyOf = (p: Payer) => `${p.kind} ${p.kind === 'wallet' ? p.wallet.id : p.address}`;
 
 function payerText(p: Payer): string {
   const kind = p.kind === 'demo' ? 'demo account, its key is public' : p.kind === 'tab' ? 'key in this browser' : 'wallet';
@@ -27,17 +28,13 @@ export function PayerChoice({ among, payer, onChoose }: { among: readonly Payer[
 /** Other accounts: a key of this tab's own, and the browser's wallets. */
 export function MoreAccounts({ onAdded }: { onAdded: (key: string) => void }) {
   const problem = useSignal<string | null>(null);
-  const attempt = (work: () => Promise<void>) => {
+  const attempt = (work: () => Promise<unknown>) => {
     problem.value = null;
     const before = payers.value.map(keyOf);
     work().then(() => {
       const added = payers.value.map(keyOf).findLast((key) => !before.includes(key));
       if (added) onAdded(added);
     }, (cause: Error) => { problem.value = cause.message; });
-  };
-  const use = async (wallet: Wallet) => {
-    const address = await connect(wallet);
-    walletAccounts.value = [...walletAccounts.value.filter((w) => w.wallet.id !== wallet.id), { address, wallet }];
   };
   const own = payers.value.find((p) => p.kind === 'tab');
   const unconnected = wallets.value.filter((w) => !walletAccounts.value.some((a) => a.wallet.id === w.id));
@@ -46,8 +43,8 @@ export function MoreAccounts({ onAdded }: { onAdded: (key: string) => void }) {
       {mayHoldKey.value && !own && <button type="button" class="quiet" onClick={() => attempt(makeTabAccount)}>Create an account in this tab</button>}
       {own && <Backup address={own.address} secret={own.key} />}
       {mayHoldKey.value && <Restore attempt={attempt} />}
-      {unconnected.map((w) => <button key={w.id} type="button" class="quiet" onClick={() => attempt(() => use(w))}>Use {w.name}</button>)}
-      {wallets.value.length === 0 && payers.value.length === 0 && !mayHoldKey.value && <p class="hint">{link.value === 'none' ? 'On a public chain this page is read-only. It is not a safe place for a key, and browser wallets need an aggregator.' : 'No wallet was found in this browser. Install one that signs Tempo transactions (type 0x76).'}</p>}
+      {HAS_AGGREGATOR && unconnected.map((w) => <button key={w.id} type="button" class="quiet" onClick={() => attempt(() => addWalletAccount(w))}>Use {w.name}</button>)}
+      {wallets.value.length === 0 && payers.value.length === 0 && !mayHoldKey.value && <p class="hint">{link.value === 'none' ? 'On a public chain this page is read-only. It is not a safe place for a key, and browser wallets need an aggregator.' : 'No wallet was found in this browser. Install one that supports Tempo.'}</p>}
       {atRisk.value && <p class="open-text" role="status">This browser cannot save the account. Back it up, or you will lose it when the tab closes.</p>}
       {problem.value && <p class="bad-text" role="alert">{problem.value}</p>}
     </div>

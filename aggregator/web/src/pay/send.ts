@@ -6,9 +6,11 @@ import { certified, failed } from '../payments/view.ts';
 import { parseRequest, requestURI, type PaymentRequest } from '../request/request.ts';
 import { noteSigned } from '../state/signed.ts';
 import { clock, link, moneyOf, network, payments, putPayments, tabPeer } from '../state/store.ts';
-import type { Payer } from './accounts.ts';
+import { setWalletAccount, type Payer } from './accounts.ts';
 import { notePaid, paidFor } from './once.ts';
-import { signPayment } from './wallet.ts';
+import type { Checked } from './signing.ts';
+import { UnableWallet, unableWallets, type Wallet } from './wallet.ts';
+import { AccountChanged, prepareWallet } from './walletsigner.ts';
 import { errorText } from './words.ts';
 
 export interface Order {
@@ -38,6 +40,8 @@ export type Sending =
   | { state: 'busy'; doing: string }
   /** It is signed and was handed over. unheard says why nobody has answered that; null if somebody has. */
   | { state: 'sent'; order: Ordered; id: string; explain: string; unheard: string | null }
+  /** A wallet that cannot sign payments has sent an ordinary transfer instead. */
+  | { state: 'transferred'; hash: string }
   /** behind is the tx id of the payment that has to get its quorum first, by what the problem says; null for none. */
   | { state: 'failed'; order: Ordered; problem: string; code: string; hint: string | null; behind: string | null };
 
@@ -93,15 +97,24 @@ export async function send(order: Order): Promise<void> {
   try {
     sending.value = await (order.request ? payRequest(order, order.request) : pay(order));
   } catch (problem) {
-    sending.value = failure(ordered(order), problem);
+    sending.value = HAS_AGGREGATOR && order.payer.kind === 'wallet' ? walletFailure(order.payer.wallet, ordered(order), problem) : failure(ordered(order), problem);
   }
+}
+
+/** Records what a failure reveals about the wallet that was to sign. */
+function walletFailure(wallet: Wallet, order: Ordered, cause: unknown): Sending {
+  if (cause instanceof AccountChanged) setWalletAccount(wallet, cause.address);
+  if (!(cause instanceof UnableWallet)) return failure(order, cause);
+  const problem = `${wallet.name} cannot pay this way, because ${cause.reason}. You can pay by an ordinary transfer instead.`;
+  unableWallets.value = new Map(unableWallets.value).set(wallet.id, problem);
+  return { state: 'failed', order, problem, code: cause.code, hint: cause.message, behind: null };
 }
 
 const ordered = ({ payer, to, asset, amount, maxFee, request, before }: Order): Ordered => ({ from: payer.address, to, asset, amount, maxFee, request, before });
 
 /** Pays while no other window of this browser pays from the account: two payments for one place in it would be held against the payer. */
 function pay(order: Order): Promise<Sending> {
-  return exclusively(`allegro/account/${order.payer.address.toLowerCase()}`, () => (order.via === 'tab' ? sendFromTab(order) : sendByAggregator(order, true)));
+  return exclusively(`allegro/account/${order.payer.address.toLowerCase()}`, () => (HAS_AGGREGATOR && order.via === 'aggregator' ? sendByAggregator(order, true) : sendFromTab(order)));
 }
 
 /** Pays for a request, unless another tab of this browser has done so since the payer looked. */
@@ -166,24 +179,33 @@ async function heardByAggregator(id: string): Promise<void> {
   stop();
 }
 
+/** Signs a checked plan. The signing module is loaded on demand. */
+type Signer = (signing: typeof import('./signing.ts'), checked: Checked) => Promise<string>;
+
+/** Returns the payer's signer, once a wallet is ready to sign for the chain. */
+async function signerOf(payer: Payer, chain: bigint): Promise<Signer> {
+  if (payer.kind !== 'wallet') return async (signing, checked) => signing.sign(checked, (await import('../../verifier/index.ts')).fromHex(payer.key));
+  const { wallet } = payer;
+  sending.value = { state: 'busy', doing: `Waiting for ${wallet.name} …` };
+  const sign = await prepareWallet(wallet, payer.address, chain);
+  return (signing, checked) => {
+    sending.value = { state: 'busy', doing: `Waiting for ${wallet.name} to sign …` };
+    return sign(signing.walletRequest(checked), (answer) => signing.acceptSigned(checked, answer));
+  };
+}
+
 /** again says whether the payment is planned and signed anew if another one has taken its place meanwhile. */
 async function sendByAggregator(order: Order, again: boolean): Promise<Sending> {
   const { payer, to, asset, amount, note } = order;
   const file = network.value;
   if (!file) throw new Error('The network file has not been loaded yet.');
+  const sign = await signerOf(payer, BigInt(file.chain.id));
   sending.value = { state: 'busy', doing: 'Preparing the payment …' };
   const [signing, plan] = await Promise.all([
     import('./signing.ts'), api.prepare({ from: payer.address, to, asset, amount: amount.toString(), note }),
   ]);
   const checked = signing.check(plan, { from: payer.address, to, asset, amount, note, maxFee: order.maxFee }, file);
-  let signed: string;
-  if (payer.kind === 'wallet') {
-    sending.value = { state: 'busy', doing: `Waiting for ${payer.wallet.name} to sign …` };
-    signed = signing.acceptSigned(checked, await signPayment(payer.wallet, signing.walletRequest(checked)));
-  } else {
-    const { fromHex } = await import('../../verifier/index.ts');
-    signed = signing.sign(checked, fromHex(payer.key));
-  }
+  const signed = await sign(signing, checked);
   keep(order, checked.txId, signed, plan.envelope);
   sending.value = { state: 'busy', doing: 'Waiting for the validators …' };
   const explain = checked.envelope.parents.length > 0 ? 'It uses money that had only just come in, without waiting for the chain.' : '';

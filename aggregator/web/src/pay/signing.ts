@@ -5,13 +5,23 @@ import {
   callsOf, checkFee, encode, encodeEnvelope, FieldError, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
   type Envelope, type Fees, type Hex, type NetworkJSON, type Tx,
 } from '../../verifier/index.ts';
+import { canonicalSignature, signatureKind } from '../../verifier/canonical.ts';
 import type { Prepared } from '../api/documents.ts';
-import type { WalletRequest } from './wallet.ts';
+import { UnableWallet, WalletError, type WalletRequest } from './wallet.ts';
 
 export { noteHash };
 
-/** Tempo's libraries can put this behind a passkey's signature of a message, to tell it from others. The vault wants it without. */
-const TEMPO_MARK = /(77){32}$/;
+/** Older versions of viem append the sender and this mark to a transaction that awaits its sponsor. */
+const SENDER_SUFFIX = /[0-9a-f]{40}feefeefeefee$/;
+
+/**
+ * Tempo's marker for a sponsor's signature that is still to come. Without it, wallets built on viem ask a sponsor of their
+ * own and add 5,000 gas for it, so that they sign another transaction.
+ */
+const SPONSOR_PENDING = { r: '0x0', s: '0x0', yParity: '0x0' };
+
+/** A transaction's first fields, up to valid_after. Those after them differ between its forms. */
+const PAYMENT_FIELDS = 10;
 
 export interface Order {
   from: string;
@@ -77,22 +87,43 @@ export function sign(checked: Checked, key: Uint8Array): Hex {
 }
 
 /**
- * Takes what a wallet returned for a checked plan: it must be that transaction with a
- * signature of the payer and nothing else or, where the money is in a vault, that signature.
+ * Takes what a wallet returned for a checked plan: a signed Tempo transaction or, where the money is in a vault, a
+ * signature. Only the signature is used, and it must be the payer's over this payment.
  */
 export function acceptSigned(checked: Checked, signed: string): Hex {
   const { envelope, network } = checked;
-  const signedBy = (signature: Uint8Array) => network.parseTx(encode([new Raw(encodeEnvelope(envelope)), signature]));
-  if (network.vault !== null) return withSignature(checked, signedBy(fromHex(signed.toLowerCase().replace(TEMPO_MARK, ''))));
-  const raw = fromHex(signed.toLowerCase());
-  if (raw[0] !== 0x76) throw new Error(`the wallet returned a transaction of type 0x${(raw[0] ?? 0).toString(16).padStart(2, '0')} instead of Tempo's type 0x76`);
-  const outer = Reader.of(raw.slice(1), 'transaction');
-  let last: Uint8Array = new Uint8Array();
-  while (outer.more) last = outer.raw();
-  const signature = Reader.of(encode([new Raw(last)]), 'signature').bytes();
-  const want = withSignature(checked, signedBy(signature));
-  if (want !== toHex(raw)) throw new Error('the wallet signed a transaction that is not this payment');
-  return want;
+  const fields = network.vault === null ? fieldsOf(fromHex(signed.toLowerCase().replace(SENDER_SUFFIX, ''))) : null;
+  const signature = canonicalSignature(fields ? Reader.of(encode(fields.slice(-1)), 'signature').bytes() : fromHex(signed.toLowerCase()));
+  const kind = signatureKind(signature);
+  if (kind === 'access key') {
+    throw new UnableWallet('Validators require the account’s own key, because an access key can be revoked before the payment settles.', 'it signs with an access key');
+  }
+  if (kind === 'unknown') {
+    throw new UnableWallet(`The wallet returned an unknown kind of signature of ${signature.length} bytes.`, 'its account has no single key, as with a smart contract account');
+  }
+  if (fields && !isPayment(checked, fields)) {
+    throw new UnableWallet('The wallet signed a transaction that is not this payment.', 'it changes the payment before signing it');
+  }
+  try {
+    return withSignature(checked, network.parseTx(encode([new Raw(encodeEnvelope(envelope)), signature])));
+  } catch (cause) {
+    throw new WalletError(`The wallet’s signature is not valid for this payment. Check that it uses the right account (${cause instanceof Error ? cause.message : cause}).`, false);
+  }
+}
+
+/** Splits a typed transaction into its fields. */
+function fieldsOf(transaction: Uint8Array): Raw[] {
+  const list = Reader.of(transaction.slice(1), 'transaction');
+  const fields: Raw[] = [];
+  while (list.more) fields.push(new Raw(list.raw()));
+  return fields;
+}
+
+/** Reports whether a transaction's fields are those of the checked payment, with the gas left to a sponsor. */
+function isPayment({ envelope, network }: Checked, fields: Raw[]): boolean {
+  const wanted = fieldsOf(sponsoredForm(transferOf(envelope, network.committeeOf(envelope.committeeId))));
+  const sponsored = fields[PAYMENT_FIELDS + 1]?.bytes[0] !== 0x80;
+  return sponsored && toHex(encode(fields.slice(0, PAYMENT_FIELDS))) === toHex(encode(wanted.slice(0, PAYMENT_FIELDS)));
 }
 
 /** The Tempo transaction that settles a signed payment. In a vault no payment has one of its own: there it is the payment itself. */
@@ -108,7 +139,7 @@ export function walletRequest({ envelope, network }: Checked): WalletRequest {
   const quantity = (n: bigint) => `0x${n.toString(16)}`;
   const transaction = {
     type: '0x76', chainId: quantity(t.chainId), from: envelope.sender, gas: quantity(t.gasLimit), maxFeePerGas: quantity(t.maxFee), maxPriorityFeePerGas: quantity(t.tip),
-    nonceKey: quantity(t.nonceKey), nonce: quantity(t.nonce), validBefore: quantity(t.validBefore), feePayer: true,
+    nonceKey: quantity(t.nonceKey), nonce: quantity(t.nonce), validBefore: quantity(t.validBefore), feePayer: true, feePayerSignature: SPONSOR_PENDING,
     calls: callsOf(t).map((data) => ({ to: t.asset, value: '0x0', data })),
   };
   return { method: 'eth_signTransaction', params: [transaction] };

@@ -1,0 +1,44 @@
+// The ordinary transfer that the Pay screen offers when a wallet cannot sign a payment.
+import { useSignal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { sendTransfer } from '../checkout/send.ts';
+import { requestLink } from '../request/link.ts';
+import { route } from '../route.ts';
+import { moneyOf, network } from '../state/store.ts';
+import { walletAccounts } from './accounts.ts';
+import { type Ordered, sending } from './send.ts';
+import { unableWallets, type Wallet } from './wallet.ts';
+
+/** Renders nothing unless the order's wallet has turned out to be unable to sign. */
+export function TransferOffer({ order }: { order: Ordered }): JSX.Element | null {
+  const wallet = walletAccounts.value.find((a) => a.address === order.from && unableWallets.value.has(a.wallet.id))?.wallet;
+  if (!wallet) return null;
+  if (!order.request?.note) return <TransferButton wallet={wallet} order={order} />;
+  // Only a request's own page sees the transfers that have paid it, so only that page sends one.
+  return route.value.screen === 'request' ? null : <p><a href={requestLink(location.href, order.request, 0)}>Pay this request by an ordinary transfer</a></p>;
+}
+
+function TransferButton({ wallet, order }: { wallet: Wallet; order: Ordered }): JSX.Element {
+  const waiting = useSignal(false);
+  const problem = useSignal<string | null>(null);
+  const transfer = async (): Promise<void> => {
+    if (waiting.value) return;
+    waiting.value = true;
+    problem.value = null;
+    try {
+      const hash = await sendTransfer(wallet, BigInt(network.value?.chain.id ?? 0), { payee: order.to, asset: order.asset, note: '' }, order.amount);
+      sending.value = { state: 'transferred', hash };
+    } catch (cause) {
+      problem.value = cause instanceof Error ? cause.message : String(cause);
+    }
+    waiting.value = false;
+  };
+  return (
+    <>
+      <button type="button" class="quiet" disabled={waiting.value} onClick={() => void transfer()}>
+        Send <span translate={false}>{moneyOf(order.amount, order.asset)}</span> by an ordinary transfer
+      </button>
+      {problem.value && <p class="bad-text" role="alert">{problem.value}</p>}
+    </>
+  );
+}
