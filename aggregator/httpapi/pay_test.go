@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/stretchr/testify/require"
 )
 
@@ -118,5 +119,20 @@ func TestAPaymentWithoutAQuorumHasNoQC(t *testing.T) {
 		ready := w.get("/readyz")
 		require.Equal(t, http.StatusServiceUnavailable, ready.StatusCode)
 		require.Contains(t, string(ready.body), "edgar")
+	})
+}
+
+// For a sponsored transaction, viem returns type 0x78 with the sender in place of the sponsor's signature.
+func TestSubmitAcceptsTheFormOfViem(t *testing.T) {
+	inNetwork(t, func(t *testing.T, _ context.Context, w *world) {
+		const feePayerField = 11
+		_, env := w.prepared(w.post("/api/v1/payments/prepare", w.order("alice", "bob", 1)))
+		var fields []any
+		require.NoError(t, rlp.DecodeBytes(common.FromHex(w.sign("alice", env))[1:], &fields))
+		fields[feePayerField] = w.address("alice")
+		list, err := rlp.EncodeToBytes(fields)
+		require.NoError(t, err)
+		body := map[string]any{"signed_tx": hexText(append([]byte{0x78}, list...)), "envelope": hexText(env.Encode())}
+		require.True(t, into[httpapi.Submitted](t, w.post("/api/v1/submit-raw-tx?wait=certified", body)).QCFormed)
 	})
 }

@@ -27,6 +27,10 @@ type rawTx struct {
 // parseRawTx decodes a signed transaction. The error wraps [fastpay.InvalidFormat] if it is malformed, and
 // [fastpay.NotPaymentTx] if it is not a payment.
 func parseRawTx(raw []byte) (*rawTx, error) {
+	raw, err := tx76.HalfSigned(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%w: signed_tx: %w", fastpay.InvalidFormat, err)
+	}
 	if raw[0] != tx76.Type {
 		return nil, fmt.Errorf("%w: the transaction has type 0x%02x: expected a Tempo transaction of type 0x%02x, from /payments/prepare", fastpay.NotPaymentTx, raw[0], tx76.Type)
 	}
