@@ -116,8 +116,8 @@ async function inaccessible(page: Page, rules: typeof RULES | typeof COLOUR_RULE
  * Looks at a screen in both themes and widths: no violation that axe knows, nothing wider
  * than the window, and a screenshot of each.
  */
-export async function inspect(page: Page, name: string): Promise<void> {
-  for (const width of WIDTHS) {
+export async function inspect(page: Page, name: string, widths: readonly number[] = WIDTHS): Promise<void> {
+  for (const width of widths) {
     await resize(page, width, width === 390 ? 844 : 900);
     for (const theme of THEMES) {
       await page.emulateMedia({ colorScheme: theme });

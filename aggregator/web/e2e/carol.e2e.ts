@@ -48,7 +48,7 @@ describe('the page as one file', () => {
     await page.locator('input[type=file]').setInputFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('hello') });
     await page.getByText('It is neither a network file nor a list of addresses').waitFor();
     await inspect(page, 'carol-opening');
-    await page.locator('input[type=file]').setInputFiles(net.networkFile);
+    await page.locator('input[type=file]').setInputFiles({ name: 'network.toml', mimeType: 'text/plain', buffer: Buffer.from(`\uFEFF${await readFile(net.networkFile, 'utf8')}`, 'utf16le') });
     await page.getByRole('button', { name: 'Join as a peer' }).click();
     await page.locator('.voice.ready').waitFor();
   });

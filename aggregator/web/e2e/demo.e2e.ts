@@ -144,6 +144,9 @@ describe('the page of a demo', () => {
     assert.match((await page.getByTestId('verdict-problem').textContent()) ?? '', /^INVALID_FORMAT/);
     await inspect(page, 'verify-flipped');
 
+    await page.getByLabel(/Drop a certificate file/).setInputFiles({ name: 'utf16.json', mimeType: 'application/json', buffer: Buffer.from(`\uFEFF${text}`, 'utf16le') });
+    await page.getByRole('heading', { name: 'utf16.json' }).waitFor();
+    await page.getByText(/VALID: the payer's signature/).waitFor();
     await drop('shopping.txt', 'milk, bread');
     await page.getByText(/not JSON of schema/).waitFor();
     const canonical = new Uint8Array(await (await fetch(`${demo.url}/api/v1/payments/${t2}/qc`, { headers: { Accept: 'application/octet-stream' } })).arrayBuffer());

@@ -99,7 +99,7 @@ for (const kind of ['ordinary', 'vault'] as const) {
       await inspect(page, `fee-${kind}-request`);
       await page.getByRole('button', { name: 'Pay $0.30' }).click();
       await page.getByText('$0.30 has arrived. You can close this page.').waitFor();
-      await page.getByText(`+ ${dollars(base)} fee`).waitFor();
+      await page.getByRole('region', { name: 'Receipt' }).getByText(dollars(base), { exact: true }).waitFor();
     });
 
     if (kind === 'ordinary') {

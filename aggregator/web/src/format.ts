@@ -23,9 +23,8 @@ export function money(units: bigint, decimals: number, symbol: string): string {
  */
 export function parseTokens(text: string, decimals: number): bigint | string {
   const typed = text.trim();
-  if (/^[1-9]\d{0,2},\d{3}$/.test(typed)) {
-    return `${typed} means ${typed.replace(',', '')} in some countries and ${typed.replace(',', '.')} in others. Enter the one you mean.`;
-  }
+  const readings = readingsOf(typed);
+  if (readings) return `${typed} means ${readings[0]} in some countries and ${readings[1]} in others. Enter the one you mean.`;
   const [whole, fraction] = splitAmount(typed) ?? [];
   if (whole === undefined || fraction === undefined) return 'Enter the amount in digits, such as 10.50.';
   if (fraction.length > decimals) return `This token has ${decimals} decimals. Remove the extra digits.`;
@@ -33,6 +32,18 @@ export function parseTokens(text: string, decimals: number): bigint | string {
   const units = BigInt(whole + fraction.padEnd(decimals, '0'));
   if (units === 0n) return 'The amount must be above zero.';
   return units >= 1n << 128n ? TOO_MUCH : units;
+}
+
+/** readingsOf returns both meanings of an amount such as 2.500 or 2,500, each spelled unambiguously, or null if it has only one. */
+export function readingsOf(text: string): [thousands: string, decimal: string] | null {
+  const [, whole, rest] = /^([1-9]\d{0,2})[.,](\d{3})$/.exec(text.trim()) ?? [];
+  return rest ? [whole + rest, `${whole}.${rest.endsWith('0') ? rest.slice(0, 2) : `${rest}0`}`] : null;
+}
+
+/** amountText writes an amount for an input field, so that {@link parseTokens} reads it without a question. */
+export function amountText(units: bigint, decimals: number): string {
+  const text = tokens(units, decimals).replaceAll(',', '');
+  return readingsOf(text)?.[1] ?? text;
 }
 
 const TOO_MUCH = 'That amount is too large for one payment.';

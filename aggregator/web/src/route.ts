@@ -85,6 +85,11 @@ export function runOf(search: string): string | null {
   return id !== null && /^0x[0-9a-f]{64}$/.test(id) ? id : null;
 }
 
+/** isCutLink reports whether an address is the link of a payment request that ends before its URI. */
+export function isCutLink(search: string, hash: string): boolean {
+  return search.startsWith('?len=') && hash !== '#/' && '#/request/'.startsWith(hash.replace(/\d+$/, ''));
+}
+
 /** What an escaped text stands for; a text that stands for nothing comes back as it is. */
 function decoded(text: string): string {
   try {
@@ -99,7 +104,7 @@ export const route = signal<Route>({ screen: 'live' });
 /** Follows the address. onPeer is called where the address asks this tab to be a peer. */
 export function followRoute(onPeer: () => void): void {
   const read = () => {
-    route.value = parseRoute(location.hash);
+    route.value = HAS_AGGREGATOR && isCutLink(location.search, location.hash) ? { screen: 'request', request: '', since: 0 } : parseRoute(location.hash);
     if (location.hash === '#/peer') onPeer();
   };
   keepPlaces(read);

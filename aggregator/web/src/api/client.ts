@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { parseEvents } from './stream.ts';
 import type {
-  Account, ChainHead, Committee, Condition, DemoAccount, DemoTakeBack, ErrorBody, Head, NetworkJSON, Payment, PaymentPage, Peer, Prepared, Received, Submitted, Topic,
+  Account, ChainHead, Committee, Condition, DemoAccount, DemoTakeBack, ErrorBody, Head, InvoiceStatus, NetworkJSON, Payment, PaymentPage, Peer, Prepared, Submitted, Topic,
 } from './documents.ts';
 
 /** Beside the page, which a proxy may serve below a path of its own. */
@@ -39,7 +39,7 @@ export class APIError extends Error {
 const UNREACHABLE = 'UNREACHABLE';
 
 async function request(path: string, init: RequestInit = {}, timeout = TIMEOUT_MS): Promise<Response> {
-  if (cut.value) throw new APIError(0, UNREACHABLE, 'This page is not connected to an aggregator.', null);
+  if (!HAS_AGGREGATOR || cut.value) throw new APIError(0, UNREACHABLE, 'This page is not connected to an aggregator.', null);
   let response: Response;
   try {
     response = await fetch(BASE + path, { ...init, signal: AbortSignal.timeout(timeout) });
@@ -85,7 +85,7 @@ export const committee = () => get<Committee>('/committee');
 export const payments = (filter: Filter = {}) => get<PaymentPage>(`/payments?${new URLSearchParams({ limit: String(PAGE), ...filter }).toString()}`);
 export const payment = (id: string) => get<Payment>(`/payments/${id}`);
 export const account = (address: string) => get<Account>(`/accounts/${address}`);
-export const received = (address: string, query: Record<'asset' | 'memo' | 'since', string>) => get<Received>(`/accounts/${address}/received?${new URLSearchParams(query).toString()}`);
+export const invoiceStatus = (payee: string, query: Record<string, string>) => get<InvoiceStatus>(`/accounts/${payee}/invoice?${new URLSearchParams(query).toString()}`);
 export const peers = async () => (await get<{ peers: Peer[] }>('/p2p/peers')).peers;
 export const topics = async () => (await get<{ topics: Topic[] }>('/p2p/topics')).topics;
 export const health = async () => (await get<{ conditions: Condition[] }>('/health')).conditions;

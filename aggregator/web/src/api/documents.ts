@@ -3,8 +3,8 @@ import type { NetworkJSON as NetworkFile } from '../../verifier/index.ts';
 import type * as api from './schemas.ts';
 
 export type {
-  Account, Balance, ChainHead, Condition, DemoAccount, DemoAttempt, DemoNewAccount, DemoTakeBack, Error as ErrorBody, Head, Payment,
-  Payments as PaymentPage, Peer, Prepared, Received, Reject, Stage, StageEvidence, Submitted, TimelineEvent, Topic, ValidatorHead, Vote, Waiting as WaitingFor,
+  Account, Balance, ChainHead, Condition, DemoAccount, DemoAttempt, DemoNewAccount, DemoTakeBack, Error as ErrorBody, Head, InvoiceEntry, InvoiceStatus, Payment,
+  Payments as PaymentPage, Peer, Prepared, Reject, Stage, StageEvidence, Submitted, TimelineEvent, Topic, ValidatorHead, Vote, Waiting as WaitingFor,
 } from './schemas.ts';
 
 /** The network file, with this aggregator's identity. peer_id is empty on a page without an aggregator. */

@@ -3,6 +3,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { PeerAddresses } from '../../peer/addresses.ts';
 import { Card, Fact, Facts, Hash, Notice, Title } from '../shell/parts.tsx';
+import { textOf } from '../shell/text.ts';
 import { keep, kept } from '../state/kept.ts';
 import { joinNetwork } from '../state/peer.ts';
 import { type DroppedNetwork, MAX_TEXT, readDropped } from './dropped.ts';
@@ -38,7 +39,7 @@ export function Opening() {
   }, []);
   const takeFiles = async (files: FileList | null | undefined) => {
     problem.value = null;
-    for (const file of files ?? []) take(await file.slice(0, MAX_TEXT + 1).text(), file.name);
+    for (const file of files ?? []) take(textOf(await file.slice(0, 2 * MAX_TEXT + 4).arrayBuffer()), file.name);
   };
   const drop = (event: DragEvent) => {
     event.preventDefault();

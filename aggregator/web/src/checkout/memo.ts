@@ -14,9 +14,3 @@ export function memoOf(note: string): Hex {
   new TextEncoder().encodeInto(note, memo);
   return toHex(memo);
 }
-
-/** The memos that a payee takes for a note. Some wallets put the zeros before a text. */
-export function memosOf(note: string): Hex[] {
-  if (!fitsMemo(note)) return [noteHash(note)];
-  return [memoOf(note), `0x${toHex(new TextEncoder().encode(note)).slice(2).padStart(2 * MEMO_BYTES, '0')}`, noteHash(note)];
-}

@@ -11,6 +11,7 @@ import { QRPicture } from '../request/picture.tsx';
 import { untilText } from '../request/refusal.ts';
 import { noteFault, requestFault, requestURI, type PaymentRequest } from '../request/request.ts';
 import { checksummed } from '../checksum.ts';
+import { WhichAmount } from './amount.tsx';
 
 /** Seconds for which a request may be good; 0 for ever. */
 const LIVES = [[600, '10 minutes'], [3600, '1 hour'], [86_400, '1 day'], [0, 'any length of time']] as const;
@@ -36,9 +37,9 @@ export function Ask({ payee }: { payee: string }) {
   const made = useSignal<Made | null>(null);
   const file = network.value;
   if (!file) return null;
-  const token = file.asset.find((a) => a.address === asset.value) ?? file.asset[0];
+  const token = file.asset.find((a) => asset.value === '' || a.address === asset.value);
   const units = token ? parseTokens(amount.value, Number(token.decimals)) : 'The network lists no token.';
-  const wrong = typeof units === 'string' ? units : noteFault(note.value);
+  const wrong = typeof units === 'string' ? units : token && units < BigInt(token.min_amount) ? 'That is below the network’s minimum amount.' : noteFault(note.value);
   const submit = (event: Event) => {
     event.preventDefault();
     if (wrong !== null || !token || typeof units === 'string' || !file.digest) return;
@@ -63,6 +64,7 @@ export function Ask({ payee }: { payee: string }) {
             ) : <span class="unit">{token?.symbol}</span>}
           </span>
         </label>
+        <WhichAmount amount={amount} />
         <label>Note, such as an invoice number
           <input value={note.value} onInput={(e) => { note.value = e.currentTarget.value; }} autocomplete="off" />
         </label>

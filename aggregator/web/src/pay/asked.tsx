@@ -1,5 +1,5 @@
 // A payment request that a visitor was given: what it asks for, and what speaks against paying it.
-import type { TargetedKeyboardEvent } from 'preact';
+import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { PaymentLine } from '../payments/line.tsx';
 import { certified, type PaymentView } from '../payments/view.ts';
 import { Fact, Facts, Hash, Money, Name, Notice } from '../shell/parts.tsx';
@@ -64,6 +64,12 @@ export function Asked({ reading, onForget }: { reading: Reading; onForget: () =>
       <button type="button" class="quiet" onClick={onForget}>Pay without a request</button>
     </>
   );
+}
+
+/** CheckoutLink opens a pasted link in this page's checkout, which knows the payments and transfers of other payers. */
+export function CheckoutLink({ text }: { text: string }): JSX.Element | null {
+  const address = /(\?[^#]*)?#\/request\/\d+\/allegro:[\w%&=?.~/:-]+/i.exec(text)?.[0];
+  return address ? <p class="hint">This form pays the whole amount. <a href={`./${address}`}>See what is left to pay</a></p> : null;
 }
 
 /** A request ends with Enter, so that the next one that a scanner types takes its place. */

@@ -1,6 +1,7 @@
 // The key of this tab's account as a file: 64 hex digits, as the command line reads them.
 import { useRef } from 'preact/hooks';
 import { saveAs } from '../shell/save.ts';
+import { textOf } from '../shell/text.ts';
 import { adoptKey, atRisk, tabKey } from './accounts.ts';
 
 /** A longer file is no key, whatever follows. */
@@ -17,7 +18,7 @@ export function Backup({ address, secret }: { address: string; secret: string })
 export function Restore({ attempt }: { attempt: (work: () => Promise<void>) => void }) {
   const input = useRef<HTMLInputElement>(null);
   const restore = async (field: HTMLInputElement) => {
-    const text = await field.files?.[0]?.slice(0, MAX_BYTES).text();
+    const text = await field.files?.[0]?.slice(0, MAX_BYTES).arrayBuffer().then(textOf);
     field.value = ''; // so that the same file can be chosen again
     if (text === undefined) return;
     const digits = /^(?:0x)?([0-9a-f]{64})$/.exec(text.trim().toLowerCase())?.[1];

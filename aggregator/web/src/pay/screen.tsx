@@ -4,14 +4,15 @@ import { useEffect, useState } from 'preact/hooks';
 import '../style/pay.css';
 import { addressFault } from '../checksum.ts';
 import type { NetworkJSON } from '../api/documents.ts';
-import { parseTokens, tokens } from '../format.ts';
+import { amountText, parseTokens, tokens } from '../format.ts';
 import { useNoted, usePayment } from '../payments/known.ts';
 import { Card, Fact, Facts, Hash, Money, Title } from '../shell/parts.tsx';
 import { refresh, watch } from '../state/balances.ts';
 import { leaveRequest, route } from '../route.ts';
 import { accounts, finalHeight, link, moneyOf, nameOf, network, payments, tab, takeBack } from '../state/store.ts';
+import { WhichAmount } from './amount.tsx';
 import { Ask } from './ask.tsx';
-import { Asked, PaidBefore, readAsked, RequestField } from './asked.tsx';
+import { Asked, CheckoutLink, PaidBefore, readAsked, RequestField } from './asked.tsx';
 import { mayHoldKey, payers, type Payer } from './accounts.ts';
 import { Faucet } from './faucet.tsx';
 import { FeeLine, useFee } from './fee.tsx';
@@ -43,7 +44,7 @@ function Paying({ file }: { file: NetworkJSON }) {
   const fixed = asked?.request ?? null; // says whom to pay what
   const payee = fixed ? fixed.payee : to.value.trim();
   const wanted = (fixed?.asset ?? asset.value).toLowerCase();
-  const token = file.asset.find((a) => a.address.toLowerCase() === wanted) ?? file.asset[0];
+  const token = file.asset.find((a) => wanted === '' || a.address.toLowerCase() === wanted);
   const alone = link.value !== 'live';
   const tabReady = tab.value?.state === 'ready';
   const sender: Order['via'] = payer?.kind !== 'wallet' && tabReady && (alone || via.value === 'tab') ? 'tab' : 'aggregator';
@@ -97,6 +98,7 @@ function Paying({ file }: { file: NetworkJSON }) {
         <Card label="Order">
           <form onSubmit={(event) => event.preventDefault()} class="form">
             {asked && <Asked reading={asked} onForget={forget} />}
+            {HAS_AGGREGATOR && fixed && <CheckoutLink text={request.value} />}
             {earlier && !busy && <PaidBefore {...earlier} ready={ready} onAgain={pay} />}
             <label>To
               <input list="payees" value={payee} disabled={fixed !== null} onInput={(e) => { (/allegro:/i.test(e.currentTarget.value) ? request : to).value = e.currentTarget.value; }} placeholder="0x…" spellcheck={false} autocomplete="off" aria-describedby="to-name" />
@@ -111,16 +113,17 @@ function Paying({ file }: { file: NetworkJSON }) {
                 ) : <span class="unit">{token?.symbol}</span>}
               </span>
             </label>
+            {!fixed && <WhichAmount amount={amount} />}
             {payer && token && (
               <div class="can-spend">
                 <p>{most !== null && <>{nameOf(payer.address)} can spend <Money units={most} asset={token.address} /></>}</p>
-                {most !== null && most > fee.most && !fixed && <button type="button" class="quiet" onClick={() => { amount.value = tokens(most - fee.most, Number(token.decimals)).replaceAll(',', ''); }}>Max</button>}
+                {most !== null && most > fee.most && !fixed && <button type="button" class="quiet" onClick={() => { amount.value = amountText(most - fee.most, Number(token.decimals)); }}>Max</button>}
                 {HAS_AGGREGATOR && mayHoldKey.value && !alone && payer.kind !== 'demo' && <Faucet to={payer.address} asset={token.address} />}
               </div>
             )}
             <PayerChoice among={all} payer={payer} onChoose={(key) => { from.value = key; }} />
             <MoreAccounts onAdded={(key) => { from.value = key; }} />
-            {tabReady && payer?.kind !== 'wallet' && link.value !== 'none' && (
+            {HAS_AGGREGATOR && tabReady && payer?.kind !== 'wallet' && (
               <fieldset>
                 <legend>Sent by</legend>
                 <label class="switch"><input type="radio" name="via" checked={sender === 'aggregator'} disabled={alone} onChange={() => { via.value = 'aggregator'; }} /> the aggregator, for you</label>
@@ -141,7 +144,7 @@ function Paying({ file }: { file: NetworkJSON }) {
         </Card>
         <div class="outcome">
           <Result />
-          {payer && token && (link.value === 'none' ? <OwnHoldings address={payer.address} asset={token.address} /> : <Holdings address={payer.address} asset={token.address} />)}
+          {payer && token && (!HAS_AGGREGATOR ? <OwnHoldings address={payer.address} asset={token.address} /> : <Holdings address={payer.address} asset={token.address} />)}
         </div>
       </div>
       {payer && <Ask payee={payer.address} />}
@@ -171,7 +174,7 @@ function ExitHint({ payer, payee }: { payer: string; payee: string }) {
 
 /** Why nothing can be sent. */
 function aloneText(): string {
-  if (link.value === 'none') return tab.value && tab.value.state !== 'closed' ? 'This tab has not reached enough validators yet.' : 'This tab is not connected. Join under Network.';
+  if (!HAS_AGGREGATOR) return tab.value && tab.value.state !== 'closed' ? 'This tab has not reached enough validators yet.' : 'This tab is not connected. Join under Network.';
   return `The aggregator is not responding. ${tab.value ? 'This tab cannot reach enough validators either.' : 'You can pay again when it is back.'}`;
 }
 
@@ -209,7 +212,7 @@ function Holdings({ address, asset }: { address: string; asset: string }) {
             {balance.spendable_in_all !== undefined && balance.spendable_in_all !== balance.spendable && (
               <Fact name="In several payments"><span data-testid="spendable-in-all"><Money units={BigInt(balance.spendable_in_all)} asset={asset} />, since one payment can use at most eight incoming ones</span></Fact>
             )}
-            <Fact name="Confirmed on the chain"><span data-testid="confirmed"><Money units={BigInt(balance.confirmed)} asset={asset} /></span></Fact>
+            <Fact name={balance.outside === undefined ? 'Confirmed on the chain' : 'In the vault'}><span data-testid="confirmed"><Money units={BigInt(balance.confirmed)} asset={asset} /></span></Fact>
             <Fact name="Certified, coming in">+ <Money units={BigInt(balance.certified_in)} asset={asset} /></Fact>
             <Fact name="Certified, going out">− <Money units={BigInt(balance.certified_out)} asset={asset} /></Fact>
             <Fact name="As of final block">{balance.height}</Fact>

@@ -167,6 +167,11 @@ export function assetOf(address: string): { symbol: string; decimals: number } {
   return asset ? { symbol: asset.symbol, decimals: Number(asset.decimals) } : { symbol: 'units', decimals: 0 };
 }
 
+/** minimumOf returns the smallest payment in a token, in units. */
+export function minimumOf(address: string): bigint {
+  return BigInt(network.value?.asset.find((a) => a.address.toLowerCase() === address.toLowerCase())?.min_amount ?? 1);
+}
+
 /** What an account is called, for people: its name, or its address cut in the middle. */
 export function nameOf(address: string): string {
   const name = names.value.get(address.toLowerCase());

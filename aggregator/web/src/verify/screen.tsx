@@ -2,6 +2,7 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import { Card, Hash, Title } from '../shell/parts.tsx';
+import { textOf } from '../shell/text.ts';
 import { committee, link, network } from '../state/store.ts';
 import { Certificate } from './certificate.tsx';
 import { verifyQC, type Verification } from './verify.ts';
@@ -12,8 +13,9 @@ export function Verify() {
   const input = useRef<HTMLInputElement>(null);
   const take = async (file: File | undefined) => {
     if (!file) return;
-    const bytes = new Uint8Array(await file.arrayBuffer());
-    const text = bytes[0] === 0xf8 || bytes[0] === 0xf9 || bytes[0] === 0xfa ? bytes : new TextDecoder().decode(bytes);
+    const content = await file.arrayBuffer();
+    const bytes = new Uint8Array(content);
+    const text = bytes[0] === 0xf8 || bytes[0] === 0xf9 || bytes[0] === 0xfa ? bytes : textOf(content);
     result.value = { name: file.name, verification: await verifyQC(text) };
   };
   const drop = (event: DragEvent) => {
