@@ -4,10 +4,13 @@ import type { JSX } from 'preact';
 import { sendTransfer } from '../checkout/send.ts';
 import { requestLink } from '../request/link.ts';
 import { route } from '../route.ts';
-import { moneyOf, network } from '../state/store.ts';
+import { clock, moneyOf, network } from '../state/store.ts';
 import { walletAccounts } from './accounts.ts';
 import { type Ordered, sending } from './send.ts';
 import { unableWallets, type Wallet } from './wallet.ts';
+
+/** A request does not say when it was created, so its page is asked to count what was paid within this many seconds. */
+const LOOK_BACK = 86_400;
 
 /** Renders nothing unless the order's wallet has turned out to be unable to sign. */
 export function TransferOffer({ order }: { order: Ordered }): JSX.Element | null {
@@ -15,7 +18,8 @@ export function TransferOffer({ order }: { order: Ordered }): JSX.Element | null
   if (!wallet) return null;
   if (!order.request?.note) return <TransferButton wallet={wallet} order={order} />;
   // Only a request's own page sees the transfers that have paid it, so only that page sends one.
-  return route.value.screen === 'request' ? null : <p><a href={requestLink(location.href, order.request, 0)}>Pay this request by an ordinary transfer</a></p>;
+  if (route.value.screen === 'request') return null;
+  return <p><a href={requestLink(location.href, order.request, Math.floor(clock.now() / 1000) - LOOK_BACK)}>Pay this request by an ordinary transfer</a></p>;
 }
 
 function TransferButton({ wallet, order }: { wallet: Wallet; order: Ordered }): JSX.Element {
