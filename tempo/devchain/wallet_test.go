@@ -60,10 +60,11 @@ func TestEthereumTransactionsOutlastARestart(t *testing.T) {
 	c.holds(c.bob, usd(6))
 }
 
-func TestUnsupportedEthereumTransactions(t *testing.T) {
+func TestRefusedEthereumTransactions(t *testing.T) {
 	c := start(t)
 	signer := types.LatestSignerForChainID(big.NewInt(31337))
 	for want, tx := range map[string]*types.Transaction{
+		"fee token balance":   eip1559(c.carol, 0, 400_000, 0, &tempo.PathUSD, pay(c.bob, usd(1)).Input),
 		"EIP-155":             types.MustSignNewTx(c.alice.key, types.HomesteadSigner{}, &types.LegacyTx{Gas: 400_000, To: &tempo.PathUSD}),
 		"no blobs":            types.MustSignNewTx(c.alice.key, signer, &types.BlobTx{}),
 		"authorization lists": types.MustSignNewTx(c.alice.key, signer, &types.SetCodeTx{}),
