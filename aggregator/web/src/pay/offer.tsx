@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { sendTransfer } from '../checkout/send.ts';
 import { requestLink } from '../request/link.ts';
 import { route } from '../route.ts';
+import { Hash, Notice } from '../shell/parts.tsx';
 import { clock, moneyOf, network } from '../state/store.ts';
 import { walletAccounts } from './accounts.ts';
 import { type Ordered, sending } from './send.ts';
@@ -45,4 +46,9 @@ function TransferButton({ wallet, order }: { wallet: Wallet; order: Ordered }): 
       {problem.value && <p class="bad-text" role="alert">{problem.value}</p>}
     </>
   );
+}
+
+/** Reports a transfer that the wallet has sent. The page does not follow it further. */
+export function Transferred({ hash }: { hash: string }): JSX.Element {
+  return <Notice title="Your wallet has sent the transfer."><p>The wallet shows when transaction <Hash value={hash} label="transaction" /> has succeeded.</p></Notice>;
 }

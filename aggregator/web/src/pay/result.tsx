@@ -11,7 +11,7 @@ import { Card, Hash, Money, Name, Notice } from '../shell/parts.tsx';
 import { inVault, nameOf, payments } from '../state/store.ts';
 import { networkTime } from '../state/time.ts';
 import { Lens, waitingText } from '../timeline/lens.tsx';
-import { TransferOffer } from './offer.tsx';
+import { TransferOffer, Transferred } from './offer.tsx';
 import { repeats } from './once.ts';
 import { forgetLast, sending, type Ordered, type Sending } from './send.ts';
 import { refusalText } from './words.ts';
@@ -42,7 +42,7 @@ const lookOfSent = (p: PaymentView) => (failed(p) ? { title: 'Not paid', spoken:
 function Outcome({ s }: { s: Exclude<Sending, { state: 'idle' }> }) {
   if (s.state === 'busy') return <Notice title={s.doing} />;
   if (s.state === 'failed') return <Failed failure={s} />;
-  if (s.state === 'transferred') return <Notice title="Your wallet has sent the transfer."><p>It arrives once a block has the transaction <Hash value={s.hash} label="transaction" /></p></Notice>;
+  if (s.state === 'transferred') return HAS_AGGREGATOR ? <Transferred hash={s.hash} /> : null;
   const p = payments.value.get(s.id);
   return p ? <Known p={p} sent={s} /> : <Unknown sent={s} />;
 }

@@ -36,7 +36,7 @@ function Paying({ file }: { file: NetworkJSON }) {
   const request = useSignal(brought); // text of a payment request
   useEffect(() => { if (brought !== '') request.value = brought; }, [brought]);
   useEffect(restoreLast, []);
-  useEffect(() => { void import('./signing.ts').catch(() => undefined); }, []); // ready when the visitor is
+  useEffect(() => { if (HAS_AGGREGATOR) void import('./signing.ts').catch(() => undefined); }, []); // ready when the visitor is
 
   const all = payers.value;
   const payer = all.find((p) => keyOf(p) === from.value) ?? all[0];
@@ -156,7 +156,7 @@ function Paying({ file }: { file: NetworkJSON }) {
 function useNoteHash(note: string): string | null {
   const [known, setKnown] = useState({ note: '', hash: '' });
   useEffect(() => {
-    if (note !== '') void import('./signing.ts').then((signing) => setKnown({ note, hash: signing.noteHash(note) }), () => setKnown({ note, hash: '' }));
+    if (note !== '') void import('./terms.ts').then((terms) => setKnown({ note, hash: terms.noteHash(note) }), () => setKnown({ note, hash: '' }));
   }, [note]);
   return note === '' ? '' : known.note === note ? known.hash : null;
 }

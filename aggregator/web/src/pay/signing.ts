@@ -3,13 +3,13 @@
 // Loaded when somebody pays: it brings the curves.
 import {
   callsOf, checkFee, encode, encodeEnvelope, FieldError, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
-  type Envelope, type Fees, type Hex, type NetworkJSON, type Tx,
+  type Envelope, type Hex, type NetworkJSON, type Tx,
 } from '../../verifier/index.ts';
 import { canonicalSignature, signatureKind } from '../../verifier/canonical.ts';
 import type { Prepared } from '../api/documents.ts';
 import { UnableWallet, WalletError, type WalletRequest } from './wallet.ts';
 
-export { noteHash };
+export { feesOf } from './terms.ts';
 
 /** Older versions of viem append the sender and this mark to a transaction that awaits its sponsor. */
 const SENDER_SUFFIX = /[0-9a-f]{40}feefeefeefee$/;
@@ -72,11 +72,6 @@ export function check(plan: Pick<Prepared, 'tx_id' | 'envelope' | 'signing_hash'
   const signingHash = toHex(signingHashOf(envelope, committee));
   differs('signing hash', plan.signing_hash, signingHash);
   return { txId, envelope, signingHash, network };
-}
-
-/** Returns the fee terms of a committee of the network. */
-export function feesOf(file: NetworkJSON, committeeId: string): Fees {
-  return new Network(file).committeeOf(committeeId as Hex).fees;
 }
 
 /** Signs a checked plan and returns what to hand over. */

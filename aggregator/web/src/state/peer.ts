@@ -29,7 +29,7 @@ export async function joinNetwork(): Promise<void> {
   if (!file || ['loading', 'joining', 'joined'].includes(joining.value.state)) return;
   joining.value = { state: 'loading' };
   try {
-    const [{ browserAddresses, join }] = await Promise.all([import('../../peer/index.ts'), import('../pay/signing.ts'), loadAll()]);
+    const [{ browserAddresses, join }] = await Promise.all([import('../../peer/index.ts'), HAS_AGGREGATOR && import('../pay/signing.ts'), loadAll()]);
     joining.value = { state: 'joining' };
     const addresses = HAS_AGGREGATOR ? browserAddresses(await askForPeers()) : dialable.value;
     const peer = await join(file, { addresses, known, now: networkTime });
