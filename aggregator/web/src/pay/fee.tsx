@@ -26,7 +26,7 @@ function useTerms(): Fees | string {
   useEffect(() => {
     if (listed || !file || !current) return;
     // The terms of a later committee are in its succession, which only the verifier can read.
-    import('./terms.ts').then((terms) => terms.feesOf(file, current.id))
+    (HAS_AGGREGATOR ? import('./signing.ts') : import('./terms.ts')).then((signing) => signing.feesOf(file, current.id))
       .then((terms) => setLoaded({ id: current.id, terms }), () => setLoaded({ id: current.id, terms: 'The fee could not be loaded. Reload the page.' }));
   }, [file, current?.id]);
   if (listed) return { base: BigInt(listed.fee ?? 0), surcharge: BigInt(listed.surcharge ?? 0) };

@@ -156,7 +156,7 @@ function Paying({ file }: { file: NetworkJSON }) {
 function useNoteHash(note: string): string | null {
   const [known, setKnown] = useState({ note: '', hash: '' });
   useEffect(() => {
-    if (note !== '') void import('./terms.ts').then((terms) => setKnown({ note, hash: terms.noteHash(note) }), () => setKnown({ note, hash: '' }));
+    if (note !== '') void (HAS_AGGREGATOR ? import('./signing.ts') : import('./terms.ts')).then((signing) => setKnown({ note, hash: signing.noteHash(note) }), () => setKnown({ note, hash: '' }));
   }, [note]);
   return note === '' ? '' : known.note === note ? known.hash : null;
 }

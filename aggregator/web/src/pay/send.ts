@@ -187,10 +187,10 @@ async function signerOf(payer: Payer, chain: bigint): Promise<Signer> {
   if (payer.kind !== 'wallet') return async (signing, checked) => signing.sign(checked, (await import('../../verifier/index.ts')).fromHex(payer.key));
   const { wallet } = payer;
   sending.value = { state: 'busy', doing: `Waiting for ${wallet.name} …` };
-  const sign = await prepareWallet(wallet, payer.address, chain);
+  const [sign, { acceptAnswer }] = await Promise.all([prepareWallet(wallet, payer.address, chain), import('./answer.ts')]);
   return (signing, checked) => {
     sending.value = { state: 'busy', doing: `Waiting for ${wallet.name} to sign …` };
-    return sign(signing.walletRequest(checked), (answer) => signing.acceptSigned(checked, answer));
+    return sign(signing.walletRequest(checked), (answer) => acceptAnswer(checked, answer));
   };
 }
 

@@ -5,11 +5,11 @@ import {
   callsOf, checkFee, encode, encodeEnvelope, FieldError, fromHex, Network, noteHash, Raw, Reader, readEnvelope, signingHashOf, signTx, sponsoredForm, toHex, transferOf, txIdOf, typedData,
   type Envelope, type Hex, type NetworkJSON, type Tx,
 } from '../../verifier/index.ts';
-import { canonicalSignature, signatureKind } from '../../verifier/canonical.ts';
+import { canonicalSignature } from '../../verifier/canonical.ts';
 import type { Prepared } from '../api/documents.ts';
-import { UnableWallet, WalletError, type WalletRequest } from './wallet.ts';
+import type { WalletRequest } from './wallet.ts';
 
-export { feesOf } from './terms.ts';
+export { feesOf, noteHash } from './terms.ts';
 
 /** Older versions of viem append the sender and this mark to a transaction that awaits its sponsor. */
 const SENDER_SUFFIX = /[0-9a-f]{40}feefeefeefee$/;
@@ -19,9 +19,6 @@ const SENDER_SUFFIX = /[0-9a-f]{40}feefeefeefee$/;
  * own and add 5,000 gas for it, so that they sign another transaction.
  */
 const SPONSOR_PENDING = { r: '0x0', s: '0x0', yParity: '0x0' };
-
-/** A transaction's first fields, up to valid_after. Those after them differ between its forms. */
-const PAYMENT_FIELDS = 10;
 
 export interface Order {
   from: string;
@@ -87,38 +84,22 @@ export function sign(checked: Checked, key: Uint8Array): Hex {
  */
 export function acceptSigned(checked: Checked, signed: string): Hex {
   const { envelope, network } = checked;
-  const fields = network.vault === null ? fieldsOf(fromHex(signed.toLowerCase().replace(SENDER_SUFFIX, ''))) : null;
-  const signature = canonicalSignature(fields ? Reader.of(encode(fields.slice(-1)), 'signature').bytes() : fromHex(signed.toLowerCase()));
-  const kind = signatureKind(signature);
-  if (kind === 'access key') {
-    throw new UnableWallet('Validators require the account’s own key, because an access key can be revoked before the payment settles.', 'it signs with an access key');
-  }
-  if (kind === 'unknown') {
-    throw new UnableWallet(`The wallet returned an unknown kind of signature of ${signature.length} bytes.`, 'its account has no single key, as with a smart contract account');
-  }
-  if (fields && !isPayment(checked, fields)) {
-    throw new UnableWallet('The wallet signed a transaction that is not this payment.', 'it changes the payment before signing it');
-  }
-  try {
-    return withSignature(checked, network.parseTx(encode([new Raw(encodeEnvelope(envelope)), signature])));
-  } catch (cause) {
-    throw new WalletError(`The wallet’s signature is not valid for this payment. Check that it uses the right account (${cause instanceof Error ? cause.message : cause}).`, false);
-  }
+  return withSignature(checked, network.parseTx(encode([new Raw(encodeEnvelope(envelope)), readSigned(checked, signed).signature])));
+}
+
+/** Returns the canonical signature in what a wallet returned, and the fields of the transaction unless the money is in a vault. */
+export function readSigned({ network }: Checked, signed: string): { signature: Uint8Array; fields: Raw[] | null } {
+  if (network.vault !== null) return { signature: canonicalSignature(fromHex(signed.toLowerCase())), fields: null };
+  const fields = fieldsOf(fromHex(signed.toLowerCase().replace(SENDER_SUFFIX, '')));
+  return { signature: canonicalSignature(Reader.of(encode(fields.slice(-1)), 'signature').bytes()), fields };
 }
 
 /** Splits a typed transaction into its fields. */
-function fieldsOf(transaction: Uint8Array): Raw[] {
+export function fieldsOf(transaction: Uint8Array): Raw[] {
   const list = Reader.of(transaction.slice(1), 'transaction');
   const fields: Raw[] = [];
   while (list.more) fields.push(new Raw(list.raw()));
   return fields;
-}
-
-/** Reports whether a transaction's fields are those of the checked payment, with the gas left to a sponsor. */
-function isPayment({ envelope, network }: Checked, fields: Raw[]): boolean {
-  const wanted = fieldsOf(sponsoredForm(transferOf(envelope, network.committeeOf(envelope.committeeId))));
-  const sponsored = fields[PAYMENT_FIELDS + 1]?.bytes[0] !== 0x80;
-  return sponsored && toHex(encode(fields.slice(0, PAYMENT_FIELDS))) === toHex(encode(wanted.slice(0, PAYMENT_FIELDS)));
 }
 
 /** The Tempo transaction that settles a signed payment. In a vault no payment has one of its own: there it is the payment itself. */

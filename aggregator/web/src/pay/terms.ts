@@ -1,4 +1,4 @@
-// What the Pay screen needs from the verifier before anybody signs. It is separate from signing.ts, which carol.html omits.
+// What the Pay screen needs from the verifier before anybody signs. carol.html loads this in place of signing.ts.
 import { type Fees, type Hex, Network, type NetworkJSON, noteHash } from '../../verifier/index.ts';
 
 export { noteHash };

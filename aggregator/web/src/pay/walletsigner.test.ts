@@ -11,8 +11,9 @@ import { Account } from 'viem/tempo';
 import { ViemWallet } from '../../e2e/wallet.ts';
 import { asset, key, World } from '../../peer/world.ts';
 import { encodeEnvelope, signingHashOf, toHex, txIdOf } from '../../verifier/index.ts';
+import { acceptAnswer } from './answer.ts';
 import { selectChain } from './chain.ts';
-import { acceptSigned, check, type Checked, sign, walletRequest } from './signing.ts';
+import { check, type Checked, sign, walletRequest } from './signing.ts';
 import { type Provider, signPayment, UnableWallet, type Wallet } from './wallet.ts';
 import { prepareWallet } from './walletsigner.ts';
 
@@ -44,7 +45,7 @@ function planned(w: World, from: Hex, fee: bigint): Checked {
 /** Does what the page does. edit changes the wallet's answer. */
 async function pay(provider: Provider, checked: Checked, edit: (answer: Hex) => string = (answer) => answer): Promise<string> {
   const signer = await prepareWallet(walletOf(provider), checked.envelope.sender, BigInt(CHAIN));
-  return signer(walletRequest(checked), (answer) => acceptSigned(checked, edit(answer as Hex)));
+  return signer(walletRequest(checked), (answer) => acceptAnswer(checked, edit(answer as Hex)));
 }
 
 /** Returns a signature with the s at an offset replaced by its negation, which is just as valid. */
@@ -107,7 +108,7 @@ for (const vault of [null, `0x${'ab'.repeat(20)}` as const]) {
     test(`${network}: a wallet that can never sign is told apart from one that may next time`, async () => {
       const checked = planned(w, me.address, fee);
       const wallet = viem();
-      await assert.rejects(pay(wallet, checked, onSignature((s) => concat([s, s]))), unable(/no single key|access key/));
+      await assert.rejects(pay(wallet, checked, onSignature((s) => concat(['0x05', s, s]))), unable(/no single key/));
       await assert.rejects(pay(wallet, checked, onSignature((s) => concat(['0xf8', s, `0x${'1165'.repeat(16)}`]))), unable(/access key/));
       wallet.manner = 'access key';
       await assert.rejects(pay(wallet, checked), unable(/access key/));
@@ -151,6 +152,7 @@ test('a wallet that changes the transaction cannot pay', async () => {
   const selfPaid = { feePayer: undefined, feePayerSignature: undefined };
   const withGasForItsSponsor = { feePayerSignature: undefined };
   for (const change of [selfPaid, withGasForItsSponsor, { nonce: '0x5' }]) await assert.rejects(pay(rewriting(change), checked), unable(/changes the payment/));
+  await assert.rejects(pay(overriding(viem(), { eth_signTransaction: () => '0x76c0' }), checked), unable(/does not support/));
 });
 
 test('a refusal is recognized however the wallet wraps it', async () => {
