@@ -1,6 +1,8 @@
 package acceptance_test
 
 import (
+	"encoding/json"
+	"os"
 	"testing"
 	"time"
 
@@ -53,5 +55,28 @@ func TestDecideInAVault(t *testing.T) {
 		require.Contains(t, d.Reason, c.says, name)
 		require.Equal(t, f.Unread, d.Unread, name)
 		require.True(t, !d.Accepted || f.AcceptsCertified(f.InVault), name)
+	}
+}
+
+// TestVaultMargins checks the vectors that the npm packages share. Times are seconds.
+func TestVaultMargins(t *testing.T) {
+	data, err := os.ReadFile("testdata/margins.json")
+	require.NoError(t, err)
+	var vectors []struct {
+		Amount, Outstanding uint64
+		MinSettle           time.Duration `json:"min_settle"`
+		LeastMargin         time.Duration `json:"least_margin"`
+	}
+	require.NoError(t, json.Unmarshal(data, &vectors))
+	require.NotEmpty(t, vectors)
+	for _, v := range vectors {
+		for margin, accepted := range map[time.Duration]bool{v.LeastMargin: true, v.LeastMargin - 1: false} {
+			pay := acceptance.Payment{
+				Amount: *uint256.NewInt(v.Amount), Stage: fastpay.StageCertified, Proved: true, Complete: true,
+				Margin: margin * time.Second, InVault: true, MinSettle: v.MinSettle * time.Second,
+			}
+			d := acceptance.Policy{}.Decide(pay, acceptance.Outstanding{Total: *uint256.NewInt(v.Outstanding)})
+			require.Equal(t, accepted, d.Accepted, "%+v: %s", v, d.Reason)
+		}
 	}
 }

@@ -126,6 +126,7 @@ test('no payment to an account is missed, however often its events break off', a
   const told = (tx_id: string, to = `0x${payee.slice(2).toUpperCase()}`) => ({ tx_id, to });
   const event = (id: string, p: object) => `id: ${id}\nevent: payment\ndata: ${JSON.stringify(p)}\n\n`;
   answers = [
+    [200, { payments: [] }], // no final payment of any account
     [200, { payments: [told('old')] }],
     [200, 'id: run-1\n\n'],
     [200, { payments: [told('old')] }],
@@ -145,6 +146,7 @@ test('a payment is not missed that happens before the first stream is open', asy
   const payee = accountOf(key('payee'));
   const told = (tx_id: string) => ({ tx_id, to: payee });
   answers = [
+    [200, { payments: [] }], // no final payment of any account
     [200, { payments: [told('old')] }],
     [503, { code: 'BUSY', error: 'not now' }], // meanwhile it becomes final: no event tells of it any more
     [200, ''], // breaks off before the first id

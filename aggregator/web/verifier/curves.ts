@@ -1,5 +1,6 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
+import type { Hex } from './bytes.ts';
 import { verifyP256 } from './p256.ts';
 
 /** EdwardsPoint is a point of Ed25519's curve. */
@@ -12,8 +13,10 @@ export interface EdwardsPoint {
 /** Curves is the arithmetic that a library supplies. The protocol's rules for signatures are in ed25519.ts and signature.ts. */
 export interface Curves {
   readonly ed25519: { readonly BASE: EdwardsPoint; CURVE(): { n: bigint }; fromBytes(bytes: Uint8Array, zip215: boolean): EdwardsPoint };
-  /** Returns the uncompressed key that made the signature recovery bit ‖ r ‖ s, or throws. */
-  recoverSecp256k1(signature: Uint8Array, hash: Uint8Array): Uint8Array;
+  /** Returns true if the caller takes over the check of an Ed25519 signature, and discards the result if that fails. */
+  deferEd25519?(key: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
+  /** Returns the uncompressed key that made the signature recovery bit ‖ r ‖ s, or throws. The expected address affects only the speed. */
+  recoverSecp256k1(signature: Uint8Array, hash: Uint8Array, expected?: Hex): Uint8Array;
   /** Reports whether r ‖ s is the signature of an uncompressed key. */
   verifyP256(signature: Uint8Array, hash: Uint8Array, key: Uint8Array): boolean;
 }

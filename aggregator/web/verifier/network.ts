@@ -53,8 +53,8 @@ export class Network extends Committees {
   readonly parts: ReadonlyMap<string, Hex>;
 
   /** It throws an Error that names the key at fault. */
-  constructor(file: NetworkJSON) {
-    super(fastCurves, file);
+  constructor(file: NetworkJSON, curves = fastCurves) {
+    super(curves, file);
     this.name = file.name;
     this.blockTime = u64(file.chain.block_time_seconds, 'chain.block_time_seconds');
     this.minSettle = u64(file.limits.min_settle_seconds, 'limits.min_settle_seconds');

@@ -15,17 +15,16 @@ export const p256Order = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9c
  * account that made it: secp256k1 (65 bytes), P-256 (0x01…) or WebAuthn (0x02…). It throws
  * INVALID_FORMAT, for access keys (0x03, 0x04) too.
  */
-export function recoverSender(curves: Curves, hash: Uint8Array, signature: Uint8Array): Hex {
+export function recoverSender(curves: Curves, hash: Uint8Array, signature: Uint8Array, expected?: Hex): Hex {
   try {
-    return toHex(recover(curves, hash, signature));
+    return toHex(signature.length === 65 ? recoverSecp256k1(curves, hash, signature, expected) : recoverP256(curves, hash, signature));
   } catch (error) {
     throw invalid(`signature: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
-function recover(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
+function recoverP256(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
   if (sig.length > maxSignature) throw new Error(`${sig.length} bytes, but the limit is ${maxSignature}`);
-  if (sig.length === 65) return recoverSecp256k1(curves, hash, sig);
   switch (sig[0]) {
     case 0x01: {
       if (sig.length !== 130) throw new Error(`p256 signature of ${sig.length} bytes, expected 130`);
@@ -46,11 +45,11 @@ function recover(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array 
   }
 }
 
-function recoverSecp256k1(curves: Curves, hash: Uint8Array, sig: Uint8Array): Uint8Array {
+function recoverSecp256k1(curves: Curves, hash: Uint8Array, sig: Uint8Array, expected?: Hex): Uint8Array {
   const v = sig[64]!;
   if (v !== 27 && v !== 28) throw new Error(`recovery value v is ${v}, expected 27 or 28`);
   checkLowS(sig.slice(32, 64), secp256k1Order);
-  return addressOf(curves.recoverSecp256k1(concat(Uint8Array.of(v - 27), sig.slice(0, 64)), hash).slice(1));
+  return addressOf(curves.recoverSecp256k1(concat(Uint8Array.of(v - 27), sig.slice(0, 64)), hash, expected).slice(1));
 }
 
 function signerOfP256(curves: Curves, digest: Uint8Array, rsxy: Uint8Array): Uint8Array {

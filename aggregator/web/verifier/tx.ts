@@ -37,7 +37,7 @@ export class Tx {
     const c = committeeOf(envelope.committeeId);
     checkEnvelope(envelope, c);
     policy(envelope);
-    const sender = recoverSender(c.curves, signingHashOf(envelope, c), signature);
+    const sender = recoverSender(c.curves, signingHashOf(envelope, c), signature, envelope.sender);
     if (sender !== envelope.sender) throw invalid(`signature is from ${sender}, but the sender is ${envelope.sender}`);
     return new Tx(envelope, c, signature, raw);
   }

@@ -111,7 +111,7 @@ export function verifyVaultVote(curves: Curves, voter: Hex, digest: Uint8Array, 
   const long = concat(signature, Uint8Array.of(27 + (signature[32]! >> 7)));
   long[32]! &= 0x7f;
   try {
-    return BigInt(recoverSender(curves, digest, long)) === BigInt(voter);
+    return BigInt(recoverSender(curves, digest, long, voter)) === BigInt(voter);
   } catch {
     return false;
   }

@@ -2,6 +2,8 @@
 import type { Fields } from '../../verifier/fields.ts';
 import type { Network } from '../../verifier/network.ts';
 import type { QC } from '../../verifier/qc.ts';
+import { withWebCrypto } from '../verifier/webcrypto.ts';
+import { sleep, within } from './abort.ts';
 
 /** The longest answer that is read, in bytes. */
 const MAX_ANSWER = 16 << 20;
@@ -57,21 +59,22 @@ export const RETRYABLE = [
 ];
 
 /** Submits until the QC has formed. A time-out says nothing about the payment: the same bytes go out again. */
-export async function submit(url: string, { signed_tx, envelope }: Submission, attempts = 10): Promise<Progress> {
+export async function submit(url: string, { signed_tx, envelope }: Submission, attempts = 10, signal?: AbortSignal): Promise<Progress> {
   for (let attempt = 1; ; attempt++) {
     try {
-      const progress = await request<Progress>(`${url}/api/v1/submit-raw-tx?wait=certified&timeout_ms=5000`, { signed_tx, envelope });
+      const progress = await request<Progress>(`${url}/api/v1/submit-raw-tx?wait=certified&timeout_ms=5000`, { signed_tx, envelope }, {}, signal);
       if (progress.qc_formed || attempt >= attempts) return progress;
     } catch (problem) {
+      signal?.throwIfAborted();
       if (!passing(problem) || attempt >= attempts) throw problem;
-      await pause();
+      await pause(signal);
     }
   }
 }
 
 /** Asks until there is an answer, or none that time could change. */
 export async function patiently<T>(ask: () => Promise<T>, signal?: AbortSignal): Promise<T> {
-  for (;; await pause()) {
+  for (;; await pause(signal)) {
     try {
       return await ask();
     } catch (problem) {
@@ -86,23 +89,34 @@ export function passing(problem: unknown): boolean {
   return problem instanceof Refused ? problem.retryable : problem instanceof TypeError || problem instanceof DOMException;
 }
 
-export const pause = () => new Promise((resolve) => { setTimeout(resolve, AGAIN); });
+export const pause = (signal?: AbortSignal) => sleep(AGAIN, signal);
+
+/** Returns null if a refusal says that the aggregator lacks a payment or its QC, and throws any other problem. */
+export function missing(problem: unknown): null {
+  if (problem instanceof Refused && (problem.code === 'NOT_FOUND' || problem.code === 'NO_QC')) return null;
+  throw problem;
+}
 
 /** Fetches the QC of a payment and verifies it: votes, payer's signature, weight, and that it is of this payment. It throws if anything is wrong. */
-export async function fetchQC(url: string, made: Network, txId: string): Promise<QC> {
-  const response = await fetch(`${url}/api/v1/payments/${txId}/qc`, { signal: AbortSignal.timeout(15_000) });
-  if (!response.ok) throw await refusalOf(response);
-  const qc = made.parseQCFile(await textOf(response));
+export async function fetchQC(url: string, made: Network, txId: string, signal?: AbortSignal): Promise<QC> {
+  const text = await fetchText(`${url}/api/v1/payments/${txId}/qc`, {}, 15_000, signal);
+  const qc = await withWebCrypto(() => made.parseQCFile(text));
   if (qc.tx.id !== txId) throw new Error(`the aggregator sent the QC of ${qc.tx.id} instead of ${txId}`);
   return qc;
 }
 
 /** Gets a JSON document, or posts a body for one. */
-export async function request<T>(address: string, body?: object, headers: Record<string, string> = {}): Promise<T> {
+export async function request<T>(address: string, body?: object, headers: Record<string, string> = {}, signal?: AbortSignal): Promise<T> {
   const init = body === undefined ? {} : { method: 'POST', headers: { 'Content-Type': 'application/json', ...headers }, body: JSON.stringify(body) };
-  const response = await fetch(address, { ...init, signal: AbortSignal.timeout(30_000) });
-  if (!response.ok) throw await refusalOf(response);
-  return JSON.parse(await textOf(response)) as T;
+  return JSON.parse(await fetchText(address, init, 30_000, signal)) as T;
+}
+
+function fetchText(address: string, init: RequestInit, timeout: number, signal: AbortSignal | undefined): Promise<string> {
+  return within(timeout, signal, async (limited) => {
+    const response = await fetch(address, { ...init, signal: limited });
+    if (!response.ok) throw await refusalOf(response);
+    return textOf(response);
+  });
 }
 
 async function textOf(response: Response): Promise<string> {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { accountOf, fileOf } from '../../verifier/index.ts';
+import { accountOf, type Envelope, fileOf } from '../../verifier/index.ts';
 import { key, World } from '../../peer/world.ts';
 import { Aggregator } from './aggregator.ts';
-import { incoming } from './incoming.ts';
+import { incoming, Missed } from './incoming.ts';
+import type { Payments, Receiving } from './receiver.ts';
 
 const url = 'http://aggregator.invalid';
 const payee = accountOf(key('payee'));
@@ -11,13 +12,14 @@ const reset = 'id: run-0\nevent: reset\ndata: {}\n\n';
 
 /** Returns a payment that was first seen at a Unix time in seconds. */
 function payment(id: string, seconds: number, stage = 'FINALIZED') {
-  return { tx_id: id, to: payee, stage, valid_before: String(Math.ceil(seconds) + 600), first_seen_unix_micros: String(Math.round(seconds * 1e6)) };
+  const micros = String(Math.round(seconds * 1e6));
+  return { tx_id: id, to: payee, stage, valid_before: String(Math.ceil(seconds) + 600), first_seen_unix_micros: micros, finalized_unix_micros: stage === 'FINALIZED' ? micros : null };
 }
 
 const eventOf = (p: object) => `id: run-1\nevent: payment\ndata: ${JSON.stringify(p)}\n\n`;
 
 /** Serves a paged list of payments, which are given oldest first, and an event stream that runs a script. */
-function serve(t: TestContext, archive: ReturnType<typeof payment>[], script: AsyncIterable<string>, other: (path: string) => object = () => ({})) {
+function serve(t: TestContext, archive: ReturnType<typeof payment>[], script: AsyncIterable<string>, other: (path: string) => object | undefined = () => undefined) {
   t.mock.method(globalThis, 'fetch', async (address: string) => {
     const { pathname, searchParams: query } = new URL(address);
     if (pathname === '/api/v1/events') {
@@ -25,9 +27,12 @@ function serve(t: TestContext, archive: ReturnType<typeof payment>[], script: As
       const pull = async (out: ReadableStreamDefaultController) => out.enqueue(new TextEncoder().encode((await chunks.next()).value));
       return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }));
     }
-    if (pathname !== '/api/v1/payments') return Response.json(other(pathname));
+    if (pathname !== '/api/v1/payments') {
+      const found = archive.find((p) => decodeURI(pathname) === `/api/v1/payments/${p.tx_id}`) ?? other(pathname);
+      return found ? Response.json(found) : Response.json({ code: 'NOT_FOUND', error: 'not found' }, { status: 404 });
+    }
     const since = Date.parse(query.get('since') ?? '1970-01-01') * 1000;
-    const matching = archive.slice(0, Number(query.get('cursor') ?? archive.length)).filter((p) => Number(p.first_seen_unix_micros) >= since);
+    const matching = archive.slice(0, Number(query.get('cursor') ?? archive.length)).filter((p) => Number(p.first_seen_unix_micros) >= since && p.stage === (query.get('stage') ?? p.stage));
     const page = matching.slice(-Number(query.get('limit')));
     return Response.json({ payments: page.toReversed(), next_cursor: matching.length > page.length ? String(archive.indexOf(page[0] as never)) : null });
   });
@@ -102,3 +107,130 @@ for (const withCallback of [false, true]) {
     await payments.return(undefined);
   });
 }
+
+/** A shop beside an aggregator whose archive starts with one final payment to another account. */
+class Shop {
+  readonly archive = [{ ...payment('other', 900), to: accountOf(key('bob')) }];
+  readonly qcs = new Map<string, object>();
+  private readonly t: TestContext;
+  private readonly world = new World(1, `0x${'ab'.repeat(20)}`);
+  private write: (text: string) => Promise<void> = () => assert.fail('no stream is open');
+
+  constructor(t: TestContext) {
+    this.t = t;
+    t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  }
+
+  async receive(options: Receiving = {}): Promise<Payments> {
+    const { script, send } = stream();
+    this.write = send;
+    serve(this.t, this.archive, script, (path) => (path.endsWith('/network') ? this.world.file : this.qcs.get(path.split('/').at(-2) ?? '')));
+    return (await Aggregator.connect(url, this.world.file)).receive(payee, options);
+  }
+
+  /** Archives a payment that was first seen at a Unix time in seconds, and returns its id. */
+  add(seconds: number, stage = 'FINALIZED', change: Partial<Envelope> = {}, payer = 'alice'): string {
+    const tx = this.world.tx(payer, { seq: BigInt(this.qcs.size), ...change });
+    this.qcs.set(tx.id, fileOf(this.world.qc(tx)));
+    this.archive.push(payment(tx.id, seconds, stage));
+    return tx.id;
+  }
+
+  /** Sets the stage of a payment, and sends its event. */
+  change(id: string, stage: string): Promise<void> {
+    return this.write(eventOf(Object.assign(this.archive.find((p) => p.tx_id === id) ?? assert.fail(id), { stage })));
+  }
+
+  /** Advances the clock to a Unix time in seconds, and sends a block. */
+  block(seconds: number): Promise<void> {
+    this.t.mock.timers.setTime(seconds * 1000);
+    return this.write(`id: run-1\nevent: head\ndata: {"seen_unix_micros":"${seconds * 1e6}"}\n\n`);
+  }
+}
+
+async function take(payments: Payments, count: number): Promise<string[]> {
+  const ids: string[] = [];
+  while (ids.length < count) ids.push((await payments.next()).value.txId);
+  return ids;
+}
+
+test('a cursor resumes behind the last payment, with those that had no QC yet', async (t) => {
+  const shop = new Shop(t);
+  const waiting = shop.add(800, 'ACCEPTED');
+  shop.add(950);
+  const atStart = (await shop.receive()).cursor;
+  const [first, slow, second, third] = [shop.add(1000), shop.add(1001, 'ACCEPTED'), shop.add(1200), shop.add(1201)];
+  const qcs = new Map(shop.qcs);
+  for (const id of [waiting, slow]) shop.qcs.delete(id);
+  const payments = await shop.receive({ after: atStart });
+  assert.deepEqual(await take(payments, 2), [first, second]);
+
+  for (const id of [waiting, slow]) {
+    shop.qcs.set(id, qcs.get(id) ?? {});
+    await shop.change(id, 'CERTIFIED');
+  }
+  assert.deepEqual(await take(await shop.receive({ after: payments.cursor }), 3), [waiting, slow, third]);
+  await assert.rejects(shop.receive({ after: payments.cursor.replace(payee, accountOf(key('bob'))) }), /cursor of the account/);
+  await assert.rejects(shop.receive({ after: payments.cursor.slice(0, -1) }), /after must be/);
+});
+
+for (const loss of ['pruned', 'rebuilt']) {
+  test(`an archive that was ${loss} during a gap is reported`, async (t) => {
+    const shop = new Shop(t);
+    const after = (await shop.receive()).cursor;
+    const [witness] = shop.archive.splice(0);
+    if (loss === 'rebuilt') shop.archive.push({ ...witness ?? assert.fail(), first_seen_unix_micros: '999000000' });
+    const kept = shop.add(1000);
+    await assert.rejects((await shop.receive({ after })).next(), { name: 'Missed', message: /lost or pruned/ });
+    const problems: Missed[] = [];
+    const payments = await shop.receive({ after, missed: (problem) => problems.push(problem) });
+    assert.deepEqual([await take(payments, 1), problems.length], [[kept], 1]);
+    const next = shop.add(1001);
+    assert.deepEqual(await take(await shop.receive({ after: payments.cursor }), 1), [next], 'the gap is reported once');
+  });
+}
+
+test('pruning of payments from before a gap is not reported', async (t) => {
+  const shop = new Shop(t);
+  const payments = await shop.receive();
+  const first = shop.add(1000, 'CERTIFIED');
+  assert.deepEqual(await take(payments, 1), [first]);
+  shop.archive.push({ ...payment('newer', 1100), to: accountOf(key('bob')) });
+  await shop.block(1101);
+  const second = shop.add(1102, 'CERTIFIED');
+  await shop.change(second, 'CERTIFIED');
+  assert.deepEqual(await take(payments, 1), [second]);
+  shop.archive.splice(0, 2);
+  const third = shop.add(1103);
+  assert.deepEqual(await take(await shop.receive({ after: payments.cursor }), 1), [third]);
+});
+
+test('an executed payment without a QC is yielded if that comes late, and is otherwise reported', async (t) => {
+  const shop = new Shop(t);
+  const payments = await shop.receive();
+  const [late, never, other] = [shop.add(1000), shop.add(1000), shop.add(1000)];
+  const qc = shop.qcs.get(late) ?? {};
+  for (const id of [late, never]) shop.qcs.delete(id);
+  assert.deepEqual(await take(payments, 1), [other]);
+  shop.qcs.set(late, qc);
+  await shop.block(1030);
+  assert.deepEqual(await take(payments, 1), [late]);
+  await assert.rejects(payments.next(), (problem) => problem instanceof Missed && problem.txId === never);
+});
+
+test('a payment that had too little time left and executes all the same is not dropped', async (t) => {
+  const shop = new Shop(t);
+  const payments = await shop.receive();
+  const [hasty, other] = [shop.add(1000, 'CERTIFIED', { validBefore: 1010n }), shop.add(1000)];
+  assert.deepEqual(await take(payments, 1), [other]);
+  await shop.change(hasty, 'INCLUDED');
+  await assert.rejects(payments.next(), new RegExp(`${hasty} was found too late`));
+});
+
+test("an account's own withdrawal is not a payment to it", async (t) => {
+  const shop = new Shop(t);
+  const skipped: string[] = [];
+  const payments = await shop.receive({ skipped: (p, reason) => skipped.push(`${p.txId}: ${reason}`) });
+  const [withdrawal, payout] = [shop.add(1000, 'FINALIZED', { payout: true }, 'payee'), shop.add(1000, 'FINALIZED', { payout: true })];
+  assert.deepEqual([await take(payments, 1), skipped], [[payout], [`${withdrawal}: it is the account's own withdrawal`]]);
+});

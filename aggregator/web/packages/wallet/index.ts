@@ -1,9 +1,12 @@
 export { type Fees, FeeTooHigh } from '../../verifier/fee.ts';
-export { noteHash } from '../../verifier/note.ts';
-export type { Certified, Content, Verdict } from '../verifier/index.ts';
-export { Aggregator, type Payment, type Receiving } from './aggregator.ts';
+export { noteHash, safeToDeliver, verify } from '../verifier/fast.ts';
+export type { Assumption, Certified, Content, Delivery, Obstacle, Terms, Verdict } from '../verifier/index.ts';
+export type { Cancellable } from './abort.ts';
+export { Aggregator } from './aggregator.ts';
 export { Refused } from './http.ts';
-export { browserJournal, type Journal } from './journal.ts';
+export { Missed } from './incoming.ts';
+export { browserJournal, type Journal, type PrunableJournal } from './journal.ts';
+export type { Payment } from './payment.ts';
+export type { Payments, Receiving } from './receiver.ts';
 export { newPrivateKey, type Signer } from './signer.ts';
-export { verify } from './verify.ts';
-export { type Order, Unfinished, Wallet, type WalletOptions } from './wallet.ts';
+export { type Order, type PayOptions, Pruned, type PruneOptions, Unfinished, Wallet, type WalletOptions } from './wallet.ts';

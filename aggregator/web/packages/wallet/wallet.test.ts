@@ -129,6 +129,27 @@ for (const vault of [null, `0x${'ab'.repeat(20)}`] as const) {
   });
 }
 
+for (const vault of [null, `0x${'ab'.repeat(20)}`] as const) {
+  test(`a signer may return any usual encoding of its signature, with vault ${vault}`, async (t) => {
+    const s = await scene(t, vault);
+    const account = privateKeyToAccount(toHex(key('alice')));
+    const order256k1 = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+    const word = (n: bigint) => n.toString(16).padStart(64, '0');
+    const encodings: Record<string, (s: bigint, parity: bigint) => string> = {
+      'v of 0 or 1': (low, parity) => `${word(low)}0${parity}`,
+      'EIP-2098': (low, parity) => word(low | (parity << 255n)),
+      'high s': (low, parity) => word(order256k1 - low) + (28n - parity).toString(16),
+    };
+    for (const [name, encoded] of Object.entries(encodings)) {
+      const sign = async (what: { hash: Hex }) => {
+        const plain = await account.sign(what);
+        return plain.slice(0, 66) + encoded(BigInt(`0x${plain.slice(66, 130)}`), BigInt(`0x${plain.slice(130)}`) - 27n);
+      };
+      assert.equal((await new Wallet(s.aggregator, { address: account.address, sign }, s.journal).pay({ ...order, key: name })).amount, 5n, name);
+    }
+  });
+}
+
 test('a payee is handed its own money once, while that can settle', async (t) => {
   const s = await scene(t);
   const tell = (w: World, change: Partial<Envelope>) => {
