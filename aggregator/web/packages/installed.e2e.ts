@@ -2,16 +2,17 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
+import { createProject, ts } from '@ts-morph/bootstrap';
 import { build } from 'vite';
 import { Demo, Testnet } from '../e2e/allegro.ts';
 import { launch, visit } from '../e2e/browser.ts';
@@ -111,6 +112,77 @@ test('the programs of the tutorials work when pasted', async (t) => {
       await wallet.pay({ key: '', to: '', amount: 2.5 });`);
     await shell('tsc --noEmit --strict --module nodenext --target es2022 typed.mts >&2');
   });
+
+  await t.test('a program compiles and runs as either kind of module, without mppx', async () => {
+    const w = new World(2);
+    const program = `import { verify } from '@allegro-p2p/verifier';
+      import { type Journal, safeToDeliver } from '@allegro-p2p/wallet';
+      import { fileJournal } from '@allegro-p2p/wallet/node';
+      const journal: Journal = fileJournal('none');
+      const [qc, network] = ${JSON.stringify([fileOf(w.qc(w.tx('alice'))).qc, JSON.stringify(w.file)])};
+      verify(qc, network).then(async (verdict) => {
+        // @ts-expect-error only a valid verdict has an amount
+        const amount: bigint = verdict.amount;
+        const delivery = verdict.valid && await safeToDeliver(qc, network, { payee: verdict.payee, amount });
+        console.log(String(amount), delivery && !delivery.safe && delivery.code, await journal.get('0'));
+      });`;
+    for (const [file, flags, output] of [
+      ['common.ts', '--module commonjs', 'common.js'], ['node.cts', '--module node16', 'node.cjs'], ['node.mts', '--module node16', 'node.mjs'],
+      ['bundler.mts', '--module esnext --moduleResolution bundler', 'bundler.mjs'],
+    ] as const) {
+      writeFileSync(join(dir, file), program);
+      assert.equal(await shell(`tsc --strict --target es2022 ${flags} ${file} >&2; node ${output}`), '5 NOT_INCLUDED undefined\n', flags);
+    }
+    // TypeScript 5 resolves the imports of module commonjs in an older way, which later versions have removed.
+    const project = await createProject({ compilerOptions: { strict: true, module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2022, types: [] } });
+    await project.addSourceFileAtPath(join(dir, 'common.ts'));
+    assert.equal(project.formatDiagnosticsWithColorAndContext(ts.getPreEmitDiagnostics(project.createProgram())), '');
+  });
+});
+
+test("the manual's buyer pays its seller over HTTP 402, with mppx", async () => {
+  const page = readFileSync(join(root, 'docs/http-402.md'), 'utf8');
+  const flags = /^\$ allegro testnet init (.*)$/m.exec(page)![1]!.split(' ');
+  await using net = await Testnet.up(...flags, '--block-time', '2s');
+  const probe = createServer().listen(0, '127.0.0.1');
+  await once(probe, 'listening');
+  const { port } = probe.address() as AddressInfo;
+  await probe[Symbol.asyncDispose]();
+  mkdirSync(join(dir, 'paid'));
+  await shell('npm install --silent --prefix ./paid ./allegro-p2p-wallet-0.0.0.tgz');
+  symlinkSync(join(root, 'aggregator/web/node_modules/mppx'), join(dir, 'paid/node_modules/mppx'));
+  symlinkSync(dirname(net.networkFile), join(dir, 'paid/net'));
+  const { url } = await net.aggregator();
+  const text = page.replaceAll('3402', String(port)).replaceAll('http://127.0.0.1:8080', url);
+  for (const [, program, name] of text.matchAll(/^```js\n(\/\/ (\w+\.\w+)\n.*?)^```$/gms)) writeFileSync(join(dir, 'paid', name!), program!);
+  const startSeller = async () => {
+    const seller = spawn('node', ['seller.mjs'], { cwd: join(dir, 'paid'), env: { ...env, MPP_SECRET_KEY: 's'.repeat(32) }, stdio: ['ignore', 'pipe', 'inherit'] });
+    assert.equal((await createInterface({ input: seller.stdout })[Symbol.asyncIterator]().next()).value, 'the seller is listening');
+    return seller;
+  };
+  using seller = await startSeller();
+  await net.run('exec', 'alice', '--', 'pay', '--to', (await shell('cd paid; node buyer.mjs')).trim(), '--amount', '1', '--wait', 'finalized');
+  writeFileSync(join(dir, 'paid/record.mjs'), `import { writeFileSync } from 'node:fs';
+    const real = fetch;
+    globalThis.fetch = (url, init) => { const sent = new Headers(init?.headers).get('Authorization'); if (sent) writeFileSync('credential', sent); return real(url, init); };`);
+  // Each price has a fee of 0.003, and a surcharge of 0.006 until a block has given the seller a balance.
+  const printed = (await shell('cd paid; node --import ./record.mjs buyer.mjs')).replace(/1(65|71|77)000/, '…');
+  assert.equal(printed, /^\$ node buyer.mjs\n(.*?)^```/ms.exec(page)![1]);
+
+  seller.kill('SIGKILL');
+  await once(seller, 'exit');
+  using _ = await startSeller();
+  assert.equal((await fetch(`http://127.0.0.1:${port}/fortune`, { headers: { Authorization: read('paid/credential') } })).status, 403);
+
+  writeFileSync(join(dir, 'paid/typed.mts'), `import { ChargeClient, chargeServer } from '@allegro-p2p/wallet/charge';
+    import { Mppx } from 'mppx/server';
+    const mppx = Mppx.create({ methods: [await chargeServer(null!, { recipient: '', journal: null! })] });
+    mppx.charge({ amount: '0.05' });
+    // @ts-expect-error a price is text
+    mppx.charge({ amount: 5 });
+    // @ts-expect-error a client requires a budget
+    new ChargeClient(null!, { maxPrice: 1n });`);
+  await shell('cd paid; tsc --noEmit --strict --skipLibCheck --module nodenext --target es2022 typed.mts >&2');
 });
 
 const scriptsIn = (folder: string) => readdirSync(join(dir, folder)).filter((file) => file.endsWith('.js')).map((file) => `${folder}/${file}`);
@@ -127,6 +199,7 @@ test('the wallet brings no other package, and is as large as the manual says', a
   assert.equal(await shell('cd wallet/node_modules; echo */*'), '@allegro-p2p/wallet\n');
   assert.doesNotMatch(read(`${installed.wallet}/package.json`), /scripts/);
   assert.match(read(`${installed.wallet}/THIRD-PARTY.md`), /@noble\/curves.*@noble\/hashes.*smol-toml/s);
+  assert.doesNotMatch(read(`${installed.wallet}/THIRD-PARTY.md`), /preact|mppx/);
   weigh('`@allegro-p2p/wallet`', scriptsIn(installed.wallet));
 });
 
@@ -139,6 +212,7 @@ test('the verifier brings its libraries alone, and is as large as the manual say
   weigh('– more for a network file in TOML', [toml]);
   weigh('– more for a payer with a P-256 key', [p256]);
 
+  assert.match(await shell(`cd verifier; node -p "require.resolve('@allegro-p2p/verifier')"`), /node\/fast\.js\n$/);
   await shell('cd verifier/node_modules; rm -r @noble/curves smol-toml'); // the rest must work without them
   const { verify } = await import(join(dir, installed.verifier, 'index.js')) as Pick<typeof Package, 'verify'>;
   const w = new World(2);
@@ -188,6 +262,10 @@ test('a page of another site is paid in a vault, and pays once over a reload', a
   const first = await pay(tab);
   assert.deepEqual([first.valid, first.ids[2], first.history], [true, first.ids[0], [200_000n, 100_000n, 3_000_000n]]);
   await page.reload();
-  assert.deepEqual(await pay(await open()), first);
+  const reloaded = await open();
+  assert.deepEqual(await pay(reloaded), first);
+  await page.clock.setFixedTime(Date.now() + 31 * 24 * 3600 * 1000);
+  assert.deepEqual(await reloaded.evaluate(async ({ wallet }) => [await wallet.prune(), await wallet.prune()]), [2, 0]);
+  assert.deepEqual(await pay(reloaded), first);
   assert.deepEqual(faults, []);
 });
