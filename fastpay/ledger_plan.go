@@ -2,7 +2,7 @@ package fastpay
 
 import (
 	"cmp"
-	"errors"
+	"fmt"
 	"math/big"
 	"slices"
 
@@ -37,8 +37,8 @@ type Plan struct {
 }
 
 // ErrLaneGap means that an account has signed a payment that this peer lacks, so the next one cannot be planned until
-// that is fetched or executed. The error also wraps [TemporaryUnavailable].
-var ErrLaneGap = errors.New("an earlier payment of the account is not known here")
+// that is fetched or executed. It wraps [TemporaryUnavailable].
+var ErrLaneGap = fmt.Errorf("%w: an earlier payment of the account is not known here", TemporaryUnavailable)
 
 // Plan finds the next slot of a lane and the credits to cite for amount, which includes the fee. It cites none if the
 // balance covers the amount, and otherwise as few as possible. If amount is nil, it finds only the slot and the Funds.
@@ -164,7 +164,7 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	}
 	if plan.Seq < g.top() && lane.position(plan.Seq, g.restart, l.committee) == nil {
 		// A payment for this slot would conflict with the one that the later payments follow.
-		return plan, top, Errorf("%w: %w: seq %d precedes a pending payment that expires at %v", TemporaryUnavailable, ErrLaneGap, plan.Seq, ChainTime("until", last))
+		return plan, top, Errorf("%w: seq %d precedes a pending payment that expires at %v", ErrLaneGap, plan.Seq, ChainTime("until", last))
 	}
 	if top != nil && top.path.expiry() <= now {
 		return plan, top, Errorf("%w: an earlier payment expired without executing: the account can pay again when its last pending payment expires at %v (now %d)",

@@ -29,7 +29,7 @@ func TestEveryCodeHasAClassAndIsListed(t *testing.T) {
 		}
 	}
 	equal(t, "classes", len(classes), len(Codes())+1) // and ErrKnown
-	for name, err := range map[string]error{"ErrKnown": ErrKnown, "ErrBusy": ErrBusy, "ErrOutlivesEpoch": ErrOutlivesEpoch} {
+	for name, err := range map[string]error{"ErrKnown": ErrKnown, "ErrBusy": ErrBusy, "ErrOutlivesEpoch": ErrOutlivesEpoch, "ErrLaneGap": ErrLaneGap} {
 		delete(declared.errors, name)
 		if c := Classify(err); c.Verdict != VerdictIgnore {
 			t.Errorf("%s is of class %+v", name, c)

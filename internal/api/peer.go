@@ -118,6 +118,8 @@ const AccountSchema = "allegro.account/v1"
 type UseAccount struct {
 	Account netfile.Address   `json:"account"`
 	More    []netfile.Address `json:"more,omitempty"` // an older peer ignores these
+	// Configured means that Account is now client.account, so the client loads it even without client.all_accounts.
+	Configured bool `json:"configured,omitempty"`
 }
 
 // ResumeRequest asks a client to pay from an account again.

@@ -65,7 +65,7 @@ func (s socketAPI) awaitChain(ctx context.Context, _ *http.Request) (any, error)
 
 // useAccounts loads accounts that were added to the home directory after the client started.
 func (s socketAPI) useAccounts(_ context.Context, req *api.UseAccount) (any, error) {
-	if !s.server.Home.Config().UsesAllAccounts() {
+	if !s.server.Home.Config().UsesAllAccounts() && !req.Configured {
 		return nil, httpkit.BadRequestf("this peer uses one account, because client.all_accounts was not set when it started")
 	}
 	var keys []*ecdsa.PrivateKey

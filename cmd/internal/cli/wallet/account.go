@@ -149,8 +149,8 @@ func addAccounts(ctx context.Context, cmd *cli.Command, asJSON bool, verb string
 func useAccounts(ctx context.Context, cmd *cli.Command, h *home.Home, added []netfile.Address) (inUse bool, err error) {
 	setting, _ := h.Config().AccountSetting()
 	all := h.Config().UsesAllAccounts()
-	if all {
-		if err := activateAccounts(ctx, h, added); err != nil {
+	if all || cmd.Bool("use") && h.Config().Node.Role == p2p.RoleClient {
+		if err := activateAccounts(ctx, h, added, cmd.Bool("use")); err != nil {
 			cli.Note(cmd, "restart the peer to make it use the account: %v", err)
 		}
 	}

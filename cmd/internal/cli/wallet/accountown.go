@@ -8,6 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
@@ -32,16 +33,31 @@ func ownAccount(ctx context.Context, s *cli.Session, text string) (string, error
 	}
 	if !slices.Contains(own.Accounts, netfile.Address(account)) {
 		return "", cli.WithHint(cli.Usagef("this peer does not use the account %s", account),
-			"allegro account show"+cli.HomeArg(s.Home.Dir())+" lists the home's accounts; set client.all_accounts = true to use all of them")
+			"allegro account show"+cli.HomeArg(s.Home.Dir())+" lists the home's accounts; set client.all_accounts = true and restart the peer to use all of them")
 	}
 	return account.Hex(), nil
+}
+
+// payingAccount is like ownAccount. For "" it returns client.account if that has changed since the peer started, because
+// the other commands already refer to that account.
+func payingAccount(ctx context.Context, s *cli.Session, text string) (string, error) {
+	if cfg := s.Home.Config(); text == "" && cfg.Node.Role == p2p.RoleClient && !s.Temporary() {
+		var self api.Self
+		if err := s.Get(ctx, api.RouteSelf, "", nil, &self); err != nil {
+			return "", err
+		}
+		if self.Account != nil && *self.Account != cfg.Client.Account {
+			text = cfg.Client.Account.String()
+		}
+	}
+	return ownAccount(ctx, s, text)
 }
 
 // activationBatch is the number of accounts in one request to the peer, whose size is limited.
 const activationBatch = 1_000
 
 // activateAccounts makes the home's running peer use newly added accounts.
-func activateAccounts(ctx context.Context, h *home.Home, accounts []netfile.Address) error {
+func activateAccounts(ctx context.Context, h *home.Home, accounts []netfile.Address, configured bool) error {
 	peer, err := cli.DialRunning(ctx, h)
 	if peer == nil {
 		return err // if none is running, the peer loads the accounts when it starts
@@ -49,7 +65,7 @@ func activateAccounts(ctx context.Context, h *home.Home, accounts []netfile.Addr
 	defer peer.Close()
 	for batch := range slices.Chunk(accounts, activationBatch) {
 		var used api.Accounts
-		if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: batch[0], More: batch[1:]}, &used); err != nil {
+		if err := peer.Post(ctx, api.RouteAccounts, "", api.UseAccount{Account: batch[0], More: batch[1:], Configured: configured}, &used); err != nil {
 			return err
 		}
 		if !slices.Contains(used.Accounts, batch[len(batch)-1]) {

@@ -78,7 +78,7 @@ func pay(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if req.From, err = ownAccount(ctx, s, cmd.String("from")); err != nil {
+		if req.From, err = payingAccount(ctx, s, cmd.String("from")); err != nil {
 			return err
 		}
 		submitting = true

@@ -30,6 +30,9 @@ func Withdraw(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) 
 	cli.NoteIfAmbiguous(cmd, amount)
 	req := &api.PayRequest{To: h.Config().Client.Account.String(), Amount: amount, Asset: cmd.String("asset"), Auto: true, Payout: true}
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
+		if req.From, err = payingAccount(ctx, s, ""); err != nil {
+			return err
+		}
 		p := paymentFlow{cmd: cmd, session: s, target: fastpay.StageFinalized, asJSON: asJSON, printer: cli.Printer{Out: cmd.Root().Writer, Contacts: contacts}, dialer: dialPeers(ctx, s.Client, nil)}
 		defer p.dialer.stop()
 		return p.pay(ctx, req)
