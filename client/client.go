@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/notes"
@@ -55,7 +56,8 @@ type Client struct {
 	orders      *orders.Book
 	transfers   *transferReader // nil without Config.Transfers
 	refunds     *refundStore
-	refundLocks keyLocks // by the hash of the invoice's note
+	refundLocks keyLocks               // by the hash of the invoice's note, or the id of an order without an invoice
+	behind      atomic.Pointer[uint64] // blocks that the follower has yet to read; nil before its first update
 }
 
 // New returns a client with the state that its store holds. Nothing runs until [Client.Run] is called.
@@ -104,6 +106,7 @@ func (c *Client) load() error {
 	if c.requests, err = loadRequests(cfg.Store, c.metrics.requestsDropped, newShopSigner(c)); err != nil {
 		return err
 	}
+	c.requests.minimum = minimumAmounts(cfg.Rules)
 	if c.allowance, err = loadAllowance(c); err != nil {
 		return err
 	}
@@ -115,7 +118,8 @@ func (c *Client) load() error {
 	}
 	c.orders, err = orders.Open(orders.Config{
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: requestLookup{c.requests},
-		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Notes: c.notes, Capacity: c.settler.capacity,
+		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Refunded: c.refunds.ordered, OnIgnored: c.metrics.transfersIgnored.Inc,
+		Notes: c.notes, Capacity: c.settler.capacity,
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {
@@ -203,6 +207,7 @@ func (c *Client) followChain(ctx context.Context) error {
 		if c.transfers != nil {
 			c.transfers.hints.add(&u)
 		}
+		c.behind.Store(new(u.Behind))
 		return c.refunds.storeOutcomes()
 	})
 }

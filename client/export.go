@@ -16,7 +16,7 @@ import (
 
 // Export selects the rows and the format of [Client.Export].
 type Export struct {
-	// Since (inclusive) and Until (exclusive) limit when an order was accepted or a refund was made. Zero means no
+	// Since (inclusive) and Until (exclusive) limit when an order was paid or a refund was made. Zero means no
 	// limit.
 	Since, Until time.Time
 	Account      common.Address // one of the client's accounts; zero selects all
@@ -28,7 +28,7 @@ type Export struct {
 
 // Export writes the accepted orders and the refunds as CSV for a spreadsheet, oldest first. No cell can be interpreted
 // as a formula. The columns received, refunded and fee_paid can be summed, because they leave out failed and expired
-// payments.
+// payments. After a start, call [Client.CatchUp] first.
 func (c *Client) Export(out io.Writer, e Export) error {
 	refunds, err := c.refunds.between(e.Since, e.Until)
 	if err != nil {
@@ -38,11 +38,14 @@ func (c *Client) Export(out io.Writer, e Export) error {
 	if err := x.heading(); err != nil {
 		return err
 	}
-	err = c.orders.Each(e.Since, e.Until, func(o orders.Order) error {
-		for ; len(refunds) > 0 && refunds[0].Made.Before(o.Messages[0].At); refunds = refunds[1:] {
+	err = c.orders.EachPaid(e.Since, e.Until, func(o orders.Order) error {
+		for ; len(refunds) > 0 && refunds[0].Made.Before(o.Time); refunds = refunds[1:] {
 			if err := x.write(refundRow(&refunds[0])); err != nil {
 				return err
 			}
+		}
+		if o.Match == nil && c.accounts.signer(o.Payer) != nil {
+			return nil // an earlier version has booked the shop's own money as an order
 		}
 		return x.write(orderRow(&o))
 	})
@@ -65,12 +68,12 @@ type row struct {
 	fee, feePaid                  uint256.Int
 	asset, customer, account      common.Address
 	id                            fastpay.ID
-	note, transfer                common.Hash
+	refundOf, note, transfer      common.Hash
 	noteText                      string
 }
 
 func orderRow(o *orders.Order) row {
-	r := row{at: o.Messages[0].At, kind: "order", state: string(o.State), amount: o.Amount, fee: o.Fee, asset: o.Asset, customer: o.Payer, account: o.Payee, id: o.ID, note: o.Note, noteText: o.NoteText}
+	r := row{at: o.Time, kind: "order", state: string(o.State), amount: o.Amount, fee: o.Fee, asset: o.Asset, customer: o.Payer, account: o.Payee, id: o.ID, note: o.Note, noteText: o.NoteText}
 	if o.State != orders.Reversed {
 		r.received = o.Amount
 	}
@@ -86,7 +89,7 @@ func orderRow(o *orders.Order) row {
 func refundRow(f *Refund) row {
 	r := row{
 		at: f.Made, kind: "refund", state: f.State(), invoice: f.Invoice, amount: f.Amount, fee: f.Fee, asset: f.Asset, customer: f.To, account: f.From,
-		id: f.ID, note: fastpay.NoteHash(f.note()), noteText: f.note(),
+		id: f.ID, note: fastpay.NoteHash(f.note()), noteText: f.note(), refundOf: f.Order,
 	}
 	if !f.Void {
 		r.refunded, r.feePaid = f.Amount, f.Fee
@@ -101,7 +104,7 @@ type exporter struct {
 
 func (x *exporter) heading() error {
 	var cells []sheet.Cell
-	for _, name := range []string{"date_utc", "kind", "state", "invoice", "verdict", "amount", "received", "refunded", "asset", "customer", "account", "tx_id", "note_hash", "transfer_tx_hash", "note_text", "fee", "fee_paid"} {
+	for _, name := range []string{"date_utc", "kind", "state", "invoice", "verdict", "amount", "received", "refunded", "asset", "customer", "account", "tx_id", "note_hash", "transfer_tx_hash", "note_text", "fee", "fee_paid", "refunded_tx_id"} {
 		cells = append(cells, sheet.Text(name))
 	}
 	return x.sheet.Row(cells...)
@@ -120,7 +123,7 @@ func (x *exporter) write(r row) error {
 		sheet.Time(r.at), sheet.Text(r.kind), sheet.Text(r.state), sheet.Text(r.invoice), sheet.Text(r.verdict),
 		tokens(r.amount), tokens(r.received), tokens(r.refunded), sheet.Text(asset.Symbol),
 		sheet.Text(r.customer.Hex()), sheet.Text(r.account.Hex()), sheet.Text(r.id.Hex()), hashCell(r.note), hashCell(r.transfer), sheet.Text(r.noteText),
-		tokens(r.fee), tokens(r.feePaid),
+		tokens(r.fee), tokens(r.feePaid), hashCell(r.refundOf),
 	)
 }
 

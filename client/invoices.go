@@ -1,7 +1,9 @@
 package client
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
@@ -40,6 +42,8 @@ type Invoice struct {
 	// Paid, Refunded and Open are in units of the request's token, and leave out failed and expired payments. Refunding
 	// a partial payment reopens that amount. Refunding an invoice that was paid in full does not.
 	Paid, Refunded, Open uint256.Int
+	// Excess is the amount that was paid beyond the requested one and not refunded.
+	Excess uint256.Int
 	// Orders and Refunds are sorted oldest first, and include those in other tokens.
 	Orders  []orders.Order
 	Refunds []Refund
@@ -56,6 +60,25 @@ func (c *Client) Invoice(number string, until time.Time) (Invoice, error) {
 		return Invoice{}, err
 	}
 	return c.invoiceOf(kept)
+}
+
+// InvoiceOf returns the invoice that an order counts toward, even if its number has been reused since. The error wraps
+// [ErrNoInvoice] or comes from the store.
+func (c *Client) InvoiceOf(o *orders.Order) (Invoice, error) {
+	if o.Match != nil {
+		matched := o.Messages[0].At
+		if o.Assigned.After(matched) {
+			matched = o.Assigned
+		}
+		// The second attempt covers a clock that was set back between the invoice and the order.
+		for _, until := range []time.Time{matched.Add(time.Microsecond), {}} {
+			inv, err := c.Invoice(o.Match.Note, until)
+			if err != nil && !errors.Is(err, ErrNoInvoice) || slices.ContainsFunc(inv.Orders, func(p orders.Order) bool { return p.ID == o.ID }) {
+				return inv, err
+			}
+		}
+	}
+	return Invoice{}, fmt.Errorf("%w for order %s", ErrNoInvoice, o.ID)
 }
 
 // InvoiceFilter selects invoices.
@@ -125,7 +148,7 @@ func (c *Client) invoiceOf(kept KeptRequest) (inv Invoice, err error) {
 	}
 	inv.Refunded = sumOf(inv.Refunds, func(r *Refund) bool { return r.Asset == kept.Asset })
 	totals := inv.totals(c.cfg.Now())
-	inv.Open, inv.State = totals.Open(), InvoiceState(totals.State())
+	inv.Open, inv.Excess, inv.State = totals.Open(), totals.Excess(), InvoiceState(totals.State())
 	return inv, nil
 }
 

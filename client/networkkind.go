@@ -22,8 +22,6 @@ type networkKind interface {
 	refundTransfer(ctx context.Context, pay payFunc, o Order, key *common.Hash) error
 	// markPayees adds to paid the client's accounts that may have received an ordinary transfer in an update.
 	markPayees(u *tempo.Update, paid map[common.Address]bool)
-	// laneSlot returns the lane slot that a transfer's transaction has used, or nil.
-	laneSlot(t *tempo.Received) *uint64
 	// newFeePayer returns the implementation of self-settlement. If there is none, unavailable gives the reason.
 	newFeePayer(fees *feeLedger) (payer feePayer, unavailable, err error)
 	// reserved implements [planner.Config.Reserved].
@@ -76,13 +74,6 @@ func (n accountNetwork) markPayees(u *tempo.Update, paid map[common.Address]bool
 	}
 }
 
-func (n accountNetwork) laneSlot(t *tempo.Received) *uint64 {
-	if lane, ok := n.c.cfg.Rules.LaneOf(t.Sender, t.NonceKey); ok && lane.Asset == t.Token {
-		return &t.Nonce
-	}
-	return nil
-}
-
 func (n accountNetwork) newFeePayer(fees *feeLedger) (payer feePayer, unavailable, err error) {
 	if n.c.cfg.SelfSettlement.Network.Chain.Lane == netfile.SubBlockLane {
 		return nil, errors.New("only a validator's node accepts payments of sub-block lanes"), nil
@@ -119,9 +110,6 @@ func (n vaultNetwork) markPayees(u *tempo.Update, paid map[common.Address]bool) 
 		}
 	}
 }
-
-// laneSlot returns nil, because a vault's lanes are independent of the chain's nonce keys.
-func (vaultNetwork) laneSlot(*tempo.Received) *uint64 { return nil }
 
 func (n vaultNetwork) newFeePayer(fees *feeLedger) (payer feePayer, unavailable, err error) {
 	cfg := &n.c.cfg

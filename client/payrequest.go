@@ -58,6 +58,25 @@ func (e *RemainderError) Error() string { return serviceError(e).Error() }
 // Unwrap returns the cause.
 func (e *RemainderError) Unwrap() error { return e.Cause }
 
+// OrderOf returns the order that pays a request in full from the first account. An error means that the request must
+// not be paid; see [request.Payer]. [Client.PayRequest] also takes earlier payments into account.
+func (c *Client) OrderOf(r *request.Request) (Order, error) {
+	return c.OrderFrom(common.Address{}, r)
+}
+
+// OrderFrom is [Client.OrderOf] for any of the client's accounts. The zero address selects the first.
+func (c *Client) OrderFrom(account common.Address, r *request.Request) (Order, error) {
+	payer := request.Payer{Network: c.cfg.Node.NetworkDigest, Account: cmp.Or(account, c.address), Clock: uint64(max(c.cfg.Now().Unix(), 0))}
+	for _, a := range c.cfg.Rules.Assets() {
+		payer.Assets = append(payer.Assets, a.Address)
+	}
+	c.replica.Read(func(b *fastpay.Board) { payer.ChainTime = b.Finalized().Time })
+	if err := payer.Check(r); err != nil {
+		return Order{}, err
+	}
+	return Order{From: account, To: r.Payee, Asset: r.Asset, Amount: r.Amount, Note: r.Note, HashOnly: true, Parents: Parents{Auto: true}}, nil
+}
+
 // PayRequest pays what is left of a payment request: its amount less the payments with its note that the wallet's accounts
 // have made to its payee, pending ones included. The wallet does not know parts that others have paid, nor ordinary
 // transfers; see [RequestOrder.Amount].

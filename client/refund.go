@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,7 +17,7 @@ import (
 )
 
 // RefundOrder is a refund to be made. If only Invoice is set, it refunds everything that the invoice's single payer has
-// paid.
+// paid. If only Order is set, it refunds that order.
 type RefundOrder struct {
 	Invoice string    // invoice number
 	Until   time.Time // as for [Client.Invoice]
@@ -28,12 +29,18 @@ type RefundOrder struct {
 	// Key is an idempotency key, unique among the refunds of the invoice. Orders without a key count as the same refund
 	// if they have the same payer, token and amount.
 	Key string
+
+	// Order selects one incoming order instead of an invoice. It need not belong to any.
+	Order fastpay.ID
+	// Excess refunds only what was paid beyond the invoice's amount, by default to the last payer. Amount must be nil.
+	Excess bool
 }
 
-// Refund is a payment that returns money that was paid for an invoice.
+// Refund is a payment that returns money that was paid for an invoice or with an order.
 type Refund struct {
 	ID      fastpay.ID
-	Invoice string
+	Invoice string     // empty if the order had no invoice
+	Order   fastpay.ID // zero unless the refund was made for one order
 	Key     string
 	Payer   common.Address // account that paid the invoice
 	From    common.Address // account that received the original payment
@@ -48,6 +55,7 @@ type Refund struct {
 
 	index    uint32 // among the refunds of its invoice
 	all      bool   // it was ordered without an amount
+	excess   bool   // it was ordered as a refund of the excess
 	reopens  bool   // it returned a partial payment
 	transfer bool   // the payer paid by an ordinary transfer
 }
@@ -67,7 +75,7 @@ func (r *Refund) State() string {
 }
 
 // note returns the text whose hash the payment carries.
-func (r *Refund) note() string { return invoice.RefundNote(r.Invoice) }
+func (r *Refund) note() string { return invoice.RefundNote(cmp.Or(r.Invoice, r.Order.Hex())) }
 
 // Errors of [Client.Refund].
 var (
@@ -88,9 +96,9 @@ func (e *ExcessError) Error() string {
 	return serviceError(e).Error()
 }
 
-// Refund returns money that was paid for an invoice, from the account that received it. The refunds to a payer never
-// exceed that payer's finalized orders, so Refund waits for the orders that it needs to become final. Use [Client.Wait]
-// for the outcome.
+// Refund returns money that was paid for an invoice or with an order, from the account that received it. The refunds to
+// a payer never exceed that payer's finalized orders, so Refund waits for the orders that it needs to become final. Use
+// [Client.Wait] for the outcome.
 //
 // A refund is paid only once. Repeating the order signs nothing and returns the first refund with before set, also
 // after a crash. A new refund is made only if the first is void.
@@ -98,33 +106,33 @@ func (e *ExcessError) Error() string {
 // Refunding an ordinary transfer requires [RefundOrder.To]. In a network with a vault, such a refund is a payout from
 // the balance in the vault to the customer's ordinary account.
 //
-// The error wraps [ErrNoInvoice], [ErrNotPaid], [ErrSeveralPayers], [ErrNeedsAddress] or [ErrRefundDiffers], is an
-// [*ExcessError], or is one of [Client.Pay].
+// The error wraps [ErrNoInvoice], [orders.ErrUnknown], [ErrNotPaid], [ErrSeveralPayers], [ErrNeedsAddress] or
+// [ErrRefundDiffers], is an [*ExcessError], or is one of [Client.Pay].
 func (c *Client) Refund(ctx context.Context, o RefundOrder) (r Refund, before bool, err error) {
 	return c.refundWith(ctx, o, c.pay)
 }
 
 func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r Refund, before bool, err error) {
-	note := fastpay.NoteHash(o.Invoice)
-	if err := c.refundLocks.lock(ctx, note); err != nil {
-		return r, false, err
+	if o.Excess && o.Amount != nil {
+		return r, false, errors.New("a refund of the excess must not have an amount")
 	}
-	defer c.refundLocks.unlock(note)
-	inv, err := c.Invoice(o.Invoice, o.Until)
+	scope, unlock, err := c.lockScope(ctx, func() (refundScope, error) { return c.scopeOf(&o) })
 	if err != nil {
 		return r, false, err
 	}
-	o.Asset = cmp.Or(o.Asset, inv.Asset)
-	if r, before, err = o.findDuplicate(&inv); before || err != nil {
+	defer unlock()
+	if i := slices.IndexFunc(scope.orders, func(p orders.Order) bool { return p.ID == o.Order }); i >= 0 {
+		o.Payer, o.Asset = cmp.Or(o.Payer, scope.orders[i].Payer), cmp.Or(o.Asset, scope.orders[i].Asset)
+	}
+	o.Asset = cmp.Or(o.Asset, scope.asset)
+	if r, before, err = o.findDuplicate(scope.refunds); before || err != nil {
 		return r, before, err
 	}
-	paid, err := o.selectOrders(&inv)
+	paid, err := o.selectOrders(&scope)
 	if err != nil {
 		return r, false, err
 	}
-	payer := paid[0].Payer
-	refunded := sumOf(inv.Refunds, func(r *Refund) bool { return r.Payer == payer && r.Asset == o.Asset })
-	left, err := c.refundable(ctx, paid, refunded, o.Amount)
+	left, err := c.refundLimit(ctx, &o, &scope, paid)
 	if err != nil {
 		return r, false, err
 	}
@@ -132,21 +140,25 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 	if left.IsZero() || amount.Gt(&left) {
 		return r, false, &ExcessError{o.Asset, left}
 	}
-	transfer := slices.ContainsFunc(paid, func(p orders.Order) bool { return p.Transfer != nil })
+	transfer := slices.ContainsFunc(paid, func(p orders.Order) bool { return p.Transfer != nil && cmp.Or(o.Order, p.ID) == p.ID })
 	if transfer && o.To == (common.Address{}) {
 		return r, false, ErrNeedsAddress
 	}
-	if inv, err = c.invoiceOf(inv.KeptRequest); err != nil { // orders may have arrived or failed during the wait
-		return r, false, err
-	}
 	r = Refund{
-		Invoice: inv.Note, Key: o.Key, Payer: payer, From: inv.Payee, To: cmp.Or(o.To, payer), Asset: o.Asset, Amount: *amount,
-		Made: c.cfg.Now(), all: o.Amount == nil, reopens: o.Asset == inv.Asset && !inv.Open.IsZero(), transfer: transfer,
+		Order: o.Order, Key: o.Key, Payer: paid[0].Payer, From: paid[0].Payee, To: cmp.Or(o.To, paid[0].Payer), Asset: o.Asset, Amount: *amount,
+		Made: c.cfg.Now(), all: o.Amount == nil, excess: o.Excess, transfer: transfer,
 	}
-	if n := len(inv.Refunds); n > 0 {
-		r.index = inv.Refunds[n-1].index + 1
+	if scope.invoice != nil {
+		inv, err := c.invoiceOf(scope.invoice.KeptRequest) // orders may have arrived or failed during the wait
+		if err != nil {
+			return Refund{}, false, err
+		}
+		r.Invoice, r.reopens = inv.Note, o.Asset == inv.Asset && inv.totals(r.Made).Reopens()
 	}
-	r, err = c.refunds.add(refundKey(note, inv.Made, r.index), r, func(once common.Hash) error {
+	if n := len(scope.refunds); n > 0 {
+		r.index = scope.refunds[n-1].index + 1
+	}
+	r, err = c.refunds.add(refundKey(scope.key, scope.made, r.index), r, func(once common.Hash) error {
 		order := Order{From: r.From, To: r.To, Asset: r.Asset, Amount: r.Amount, Note: r.note(), Parents: Parents{Auto: true}}
 		if transfer {
 			return c.kind.refundTransfer(ctx, pay, order, &once)
@@ -158,10 +170,10 @@ func (c *Client) refundWith(ctx context.Context, o RefundOrder, pay payFunc) (r 
 }
 
 // findDuplicate returns the earlier refund that an order repeats, if there is one.
-func (o *RefundOrder) findDuplicate(inv *Invoice) (Refund, bool, error) {
-	for _, r := range inv.Refunds {
-		sameAmount := o.Amount == nil && r.all || o.Amount != nil && o.Amount.Eq(&r.Amount)
-		same := sameAmount && o.Asset == r.Asset && cmp.Or(o.Payer, r.Payer) == r.Payer
+func (o *RefundOrder) findDuplicate(earlier []Refund) (Refund, bool, error) {
+	for _, r := range earlier {
+		sameAmount := o.Amount == nil && r.all && o.Excess == r.excess || o.Amount != nil && o.Amount.Eq(&r.Amount)
+		same := sameAmount && o.Order == r.Order && o.Asset == r.Asset && cmp.Or(o.Payer, r.Payer) == r.Payer
 		if r.Void || r.Key != o.Key || o.Key == "" && !same {
 			continue
 		}
@@ -177,11 +189,17 @@ func (o *RefundOrder) findDuplicate(inv *Invoice) (Refund, bool, error) {
 	return Refund{}, false, nil
 }
 
-// selectOrders returns the orders to refund. There is at least one, and all have the same payer.
-func (o *RefundOrder) selectOrders(inv *Invoice) ([]orders.Order, error) {
-	paid := slices.DeleteFunc(slices.Clone(inv.Orders), func(p orders.Order) bool {
-		return p.State == orders.Reversed || p.Asset != o.Asset || cmp.Or(o.Payer, p.Payer) != p.Payer
-	})
+// selectOrders returns the orders of the payer to be refunded. There is at least one.
+func (o *RefundOrder) selectOrders(scope *refundScope) ([]orders.Order, error) {
+	payer := o.Payer
+	if o.Excess && payer == (common.Address{}) {
+		for _, p := range scope.paid(common.Address{}, o.Asset) {
+			if left := scope.left(p.Payer, o.Asset); !left.IsZero() {
+				payer = p.Payer // the last payer has caused the excess
+			}
+		}
+	}
+	paid := scope.paid(payer, o.Asset)
 	switch {
 	case len(paid) == 0:
 		return nil, ErrNotPaid
@@ -189,6 +207,33 @@ func (o *RefundOrder) selectOrders(inv *Invoice) ([]orders.Order, error) {
 		return nil, ErrSeveralPayers
 	}
 	return paid, nil
+}
+
+// refundLimit returns the largest amount that a refund may have. paid holds the orders of its payer.
+func (c *Client) refundLimit(ctx context.Context, o *RefundOrder, scope *refundScope, paid []orders.Order) (limit uint256.Int, err error) {
+	limit.SetAllOne()
+	lower := func(paid []orders.Order, kept uint256.Int) {
+		if err != nil {
+			return
+		}
+		var left uint256.Int
+		if left, err = c.refundable(ctx, paid, kept, o.Amount); left.Lt(&limit) {
+			limit = left
+		}
+	}
+	lower(paid, scope.refunded(paid[0].Payer, o.Asset))
+	if o.Order != (fastpay.ID{}) {
+		single := slices.DeleteFunc(slices.Clone(paid), func(p orders.Order) bool { return p.ID != o.Order })
+		lower(single, sumOf(scope.refunds, func(r *Refund) bool { return r.Order == o.Order }))
+	}
+	if o.Excess {
+		kept := scope.refunded(common.Address{}, o.Asset)
+		if inv := scope.invoice; inv != nil && inv.Asset == o.Asset {
+			kept.Add(&kept, &inv.Amount)
+		}
+		lower(scope.paid(common.Address{}, o.Asset), kept)
+	}
+	return limit, err
 }
 
 // refundable returns the finalized amount of the given orders minus refunded. It waits for one order after another

@@ -40,6 +40,8 @@ type refundRecord struct {
 
 	Transfer bool        `rlp:"optional"`
 	Fee      uint256.Int `rlp:"optional"`
+	Order    fastpay.ID  `rlp:"optional"`
+	Excess   bool        `rlp:"optional"`
 }
 
 // refundStore stores refunds. A record is written before its payment, so it is on disk whenever the payment is. A
@@ -75,6 +77,7 @@ func (s *refundStore) parse(key, value []byte) (r Refund, finished bool, err err
 		ID: rec.ID, Invoice: rec.Invoice, Key: rec.Key, Payer: rec.Payer, From: rec.From, To: rec.To, Asset: rec.Asset, Amount: *rec.Amount, Fee: rec.Fee,
 		Made: time.UnixMicro(int64(rec.Micros)), Stage: rec.End, Void: rec.Void,
 		index: binary.BigEndian.Uint32(key[len(key)-4:]), all: rec.All, reopens: rec.Reopens, transfer: rec.Transfer,
+		Order: rec.Order, excess: rec.Excess,
 	}
 	if r.ID != (fastpay.ID{}) {
 		return r, true, nil
@@ -104,6 +107,7 @@ func (s *refundStore) update(r *Refund) (finished bool) {
 func (s *refundStore) put(key []byte, r *Refund) error {
 	value, err := rlp.EncodeToBytes(&refundRecord{
 		r.Invoice, r.Key, r.Payer, r.From, r.To, r.Asset, &r.Amount, uint64(r.Made.UnixMicro()), r.all, r.reopens, r.ID, r.Stage, r.Void, r.transfer, r.Fee,
+		r.Order, r.excess,
 	})
 	if err != nil {
 		return fmt.Errorf("encoding refund: %w", err)
@@ -145,6 +149,18 @@ func (s *refundStore) storeOutcomes() error {
 	return nil
 }
 
+// unread returns the number of refunds whose outcome has yet to be read from the chain node.
+func (s *refundStore) unread() (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.unfinished {
+		if made, _ := s.record(r.ID); made.Unread {
+			n++
+		}
+	}
+	return n
+}
+
 // list returns the matching refunds in a range of keys.
 func (s *refundStore) list(lower, upper []byte, fits func(*Refund) bool) (list []Refund, err error) {
 	err = s.store.Range(lower, upper, false, func(key, value []byte) (bool, error) {
@@ -157,7 +173,13 @@ func (s *refundStore) list(lower, upper []byte, fits func(*Refund) bool) (list [
 	return list, err
 }
 
-// of returns the refunds of an invoice, oldest first.
+// ordered reports whether a refund was ever ordered for an order without an invoice, even if it is not paid yet.
+func (s *refundStore) ordered(order fastpay.ID) (bool, error) {
+	value, err := s.store.Get(refundKey(order, time.Time{}, 0))
+	return value != nil, err
+}
+
+// of returns the refunds of an invoice, oldest first. For an order without an invoice, pass its id and the zero time.
 func (s *refundStore) of(note common.Hash, made time.Time) ([]Refund, error) {
 	return s.list(refundKey(note, made, 0), refundKey(note, made, math.MaxUint32), func(*Refund) bool { return true })
 }

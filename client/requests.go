@@ -2,7 +2,6 @@ package client
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,8 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// MaxRequests limits the active payment requests, against which incoming payments are matched. Each takes less than a
-// kilobyte of memory.
+// MaxRequests limits the active payment requests. Each takes less than a kilobyte of memory.
 const MaxRequests = walletapi.MaxRequests
 
 // Errors of [Requests.Add]: the request has no note, an unexpired request has the same note, or [MaxRequests] requests
@@ -36,6 +34,9 @@ var (
 // ErrNotePaid is the case of [ErrNoteTaken] in which the other request has been paid. It also matches ErrNoteTaken.
 var ErrNotePaid = walletapi.ErrNotePaid
 
+// ErrRequestTooSmall means that a request asks for less than any payment of the network can be.
+var ErrRequestTooSmall = walletapi.ErrRequestTooSmall
+
 // KeptRequest is a stored payment request. [Requests.Paid] returns how much of it has been paid.
 type KeptRequest struct {
 	request.Request
@@ -43,7 +44,7 @@ type KeptRequest struct {
 	Removed bool // by [Requests.Remove]
 
 	paidBefore uint256.Int  // total that its note had received, for earlier requests, when it was created
-	paid       *uint256.Int // amount paid when it was evicted or removed; nil while it is active
+	paid       *uint256.Int // amount paid when it was archived, or later when its note was reused; nil while it is active
 	shop       *shopSigner
 }
 
@@ -52,13 +53,14 @@ func (k *KeptRequest) Expired(now time.Time) bool {
 	return k.Expires != 0 && now.Unix() >= 0 && uint64(now.Unix()) >= k.Expires
 }
 
-// Requests holds a client's payment requests, so that incoming payments can be matched to them. Expired requests stay
-// active while there is room, because money can arrive late. Evicted and removed requests stay in the store
-// permanently; see [Requests.Page]. It is safe for concurrent use.
+// Requests holds a client's payment requests, so that incoming payments can be matched to them. The active ones are in
+// memory. Evicted and removed requests stay in the store permanently, and a payment counts toward the newest request
+// with its note. It is safe for concurrent use.
 type Requests struct {
 	store   *replica.Store
 	dropped prometheus.Counter
 	book    paymentTotals
+	minimum map[common.Address]uint256.Int // the network's minimum amount, by token
 	shop    *shopSigner
 
 	mu            sync.Mutex // held during writes, so that a note is used only once
@@ -123,7 +125,7 @@ func loadRequests(store *replica.Store, dropped prometheus.Counter, shop *shopSi
 		}
 		return err
 	})
-	return l, err
+	return l, errors.Join(err, l.indexArchive())
 }
 
 // attachBook sets the source of the paid amounts. It also computes paidBefore, from the book's orders, for the requests
@@ -175,13 +177,16 @@ func (l *Requests) attachBook(book *orders.Book) error {
 
 // Add stores a new request and returns once it is durable. Show the request to the payer only after that. If there are
 // already [MaxRequests], the one that expired first is evicted. The error wraps [ErrNoNote], [ErrNoteTaken],
-// [ErrNotePaid] or [ErrTooManyRequests], or describes an invalid request or a failure of the store.
+// [ErrNotePaid], [ErrRequestTooSmall] or [ErrTooManyRequests], or describes an invalid request or a failure of the store.
 func (l *Requests) Add(r request.Request, now time.Time) error {
 	if err := r.Validate(); err != nil {
 		return err
 	}
 	if r.Note == "" {
 		return ErrNoNote
+	}
+	if minimum := l.minimum[r.Asset]; r.Amount.Lt(&minimum) {
+		return &walletapi.MinimumError{Asset: r.Asset, Minimum: minimum}
 	}
 	return l.book.Still(func() error { return l.add(r, now) })
 }
@@ -192,7 +197,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 	note := fastpay.NoteHash(r.Note)
 	earlier, known := l.byNote[note]
 	if known && !earlier.Expired(now) {
-		if paid, err := l.Paid(&earlier); err != nil {
+		if paid, err := l.paidSince(&earlier); err != nil {
 			return err
 		} else if !paid.Lt(&earlier.Amount) {
 			return fmt.Errorf("%w: %s", ErrNotePaid, r.Note)
@@ -208,8 +213,13 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 		}
 	}
 	if known || full {
-		if err := l.archive(w, evicted, storekey.ClientOldRequest); err != nil {
+		if err := l.archive(w, l.byNote[evicted]); err != nil {
 			return fmt.Errorf("evicting an expired payment request: %w", err)
+		}
+	}
+	if !known {
+		if err := l.freezeArchived(w, note); err != nil {
+			return err
 		}
 	}
 	r.Peers = slices.Clone(r.Peers)
@@ -233,21 +243,6 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 	return nil
 }
 
-// archive adds to a write batch the move of an active request to the archive with the given key prefix.
-func (l *Requests) archive(w *replica.Write, note common.Hash, prefix byte) error {
-	old := l.byNote[note]
-	paid, err := l.Paid(&old)
-	if err != nil {
-		return err
-	}
-	old.paid = &paid
-	value, err := old.encode()
-	if err != nil {
-		return err
-	}
-	return errors.Join(w.Delete(requestKey(note)), w.Set(append(archiveKey(prefix, old.Made), note[:]...), value))
-}
-
 // uniqueTime returns the first microsecond from at on that is not the creation time of an active request. Creation
 // times must be unique because they serve as page cursors.
 func (l *Requests) uniqueTime(at time.Time) time.Time {
@@ -261,18 +256,22 @@ func (l *Requests) uniqueTime(at time.Time) time.Time {
 // failed or expired later, and payments for an earlier request with the same note.
 func (l *Requests) Paid(k *KeptRequest) (uint256.Int, error) {
 	if k.paid != nil {
-		return *k.paid, nil
+		if last, _, err := l.last(fastpay.NoteHash(k.Note)); err != nil || !last.Made.Equal(k.Made) {
+			return *k.paid, err
+		}
 	}
-	sum, err := l.book.Paid(fastpay.NoteHash(k.Note), k.Asset)
-	if _, underflow := sum.SubOverflow(&sum, &k.paidBefore); underflow {
-		sum.Clear()
-	}
-	return sum, err
+	return l.paidSince(k)
 }
 
-// Remove removes the request with a note hash and returns it; ok is false if there is none. Payments are no longer
-// matched to it, and its note can be reused. Anyone who has its URI can still pay it. It is listed only if
-// [RequestFilter.Removed] is set.
+// paidSince returns the amount paid for a request that is the newest with its note.
+func (l *Requests) paidSince(k *KeptRequest) (uint256.Int, error) {
+	sum, err := l.book.Paid(fastpay.NoteHash(k.Note), k.Asset)
+	return saturatingSub(sum, k.paidBefore), err
+}
+
+// Remove removes the request with a note hash and returns it; ok is false if there is none. Its note can then be
+// reused, and it is listed only if [RequestFilter.Removed] is set. Anyone who has its URI can still pay it. Such a
+// payment appears in its invoice, so that it can be refunded, but its messages do not name the request.
 func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err error) {
 	err = l.book.Still(func() error {
 		l.mu.Lock()
@@ -281,7 +280,9 @@ func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err erro
 			return nil
 		}
 		w := l.store.NewWrite()
-		err := l.archive(w, note, storekey.ClientRemovedRequest)
+		removed := kept
+		removed.Removed = true
+		err := l.archive(w, removed)
 		if err == nil {
 			err = l.store.Commit(w, true)
 		}
@@ -399,17 +400,45 @@ func (l *Requests) firstExpired(now time.Time) (note common.Hash, ok bool) {
 
 func requestKey(note common.Hash) []byte { return append([]byte{storekey.ClientRequest}, note[:]...) }
 
-func archiveKey(prefix byte, made time.Time) []byte {
-	return binary.BigEndian.AppendUint64([]byte{prefix}, uint64(max(made.UnixMicro(), 0)))
-}
-
 // Requests returns the payment requests of all of the client's accounts.
 func (c *Client) Requests() *Requests { return c.requests }
+
+// NewRequest returns a payment request for the first account. Store it with [Requests.Add]. The request lists this
+// peer's addresses, which no network file has, and then those of validators. expires is in chain seconds, or 0 for no
+// expiry.
+func (c *Client) NewRequest(asset common.Address, amount uint256.Int, note string, expires uint64) request.Request {
+	return c.newRequest(c.address, asset, amount, note, expires)
+}
+
+// NewRequestTo is [Client.NewRequest] for any of the client's accounts. A note must be unique among the open requests
+// of all accounts. The error wraps [ErrUnknownAccount].
+func (c *Client) NewRequestTo(account, asset common.Address, amount uint256.Int, note string, expires uint64) (request.Request, error) {
+	if err := c.checkAccount(account); err != nil {
+		return request.Request{}, err
+	}
+	return c.newRequest(account, asset, amount, note, expires), nil
+}
+
+func (c *Client) newRequest(payee, asset common.Address, amount uint256.Int, note string, expires uint64) request.Request {
+	addrs := c.node.Addrs()
+	for _, m := range c.cfg.Node.Members {
+		addrs = append(addrs, m.Addrs...)
+	}
+	return request.Request{
+		Network: c.cfg.Node.NetworkDigest, Payee: payee, Asset: asset, Amount: amount, Note: note, Expires: expires,
+		Peers: request.ChoosePeers(addrs),
+	}
+}
 
 // requestLookup adapts Requests to [orders.Requests].
 type requestLookup struct{ requests *Requests }
 
 func (a requestLookup) ByNote(note common.Hash) (orders.Asked, bool) {
-	r, ok := a.requests.ByNote(note)
-	return orders.Asked{Note: r.Note, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Expires: r.Expires, Made: r.Made, PaidBefore: r.paidBefore}, ok
+	r, ok, err := a.requests.last(note)
+	if err != nil {
+		logger.Errorw("cannot read an archived payment request; its payments are not matched to it", "note_hash", note, "error", err)
+	}
+	return orders.Asked{
+		Note: r.Note, Payee: r.Payee, Asset: r.Asset, Amount: r.Amount, Expires: r.Expires, Made: r.Made, PaidBefore: r.paidBefore, Removed: r.Removed,
+	}, ok
 }

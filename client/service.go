@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -100,11 +101,18 @@ func (a serviceAdapter) FindInvoice(number string, until time.Time) (doc api.Inv
 		return doc, created, err
 	}
 	doc = a.describeInvoice(&inv)
-	doc.Orders, doc.Refunds = api.OrdersOf(a.network, inv.Orders...), []api.Refund{}
-	for i := range inv.Refunds {
-		doc.Refunds = append(doc.Refunds, a.describeRefund(&inv.Refunds[i]))
-	}
+	doc.Orders, doc.Refunds = api.OrdersOf(a.network, inv.Orders...), a.describeRefunds(inv.Refunds)
 	return doc, inv.Made, nil
+}
+
+func (a serviceAdapter) FindInvoiceOf(o *orders.Order) (api.Invoice, error) {
+	inv, err := a.InvoiceOf(o)
+	return a.describeInvoice(&inv), err
+}
+
+func (a serviceAdapter) FindRefundsOf(order fastpay.ID) ([]api.Refund, error) {
+	refunds, err := a.RefundsOf(order)
+	return a.describeRefunds(refunds), err
 }
 
 func (a serviceAdapter) ListInvoices(p httpkit.Page, state string) (_ []api.Invoice, _ uint64, err error) {
@@ -163,10 +171,11 @@ func serviceError(err error) error {
 }
 
 func (a serviceAdapter) describeRequest(k *KeptRequest) (api.PaymentRequest, error) {
-	paid, err := a.requests.Paid(k)
+	inv, err := a.invoiceOf(*k)
 	doc := api.PaymentRequest{
 		Schema: api.PaymentRequestSchema, URI: k.String(), Network: k.Network.Hex(), Payee: k.Payee.Hex(), Asset: k.Asset.Hex(),
-		Amount: k.Amount.Dec(), Paid: paid.Dec(), InFull: !paid.Lt(&k.Amount), Note: k.Note, NoteHash: fastpay.NoteHash(k.Note).Hex(),
+		Amount: k.Amount.Dec(), Paid: inv.Paid.Dec(), InFull: inv.Open.IsZero(),
+		State: string(inv.State), Refunded: inv.Refunded.Dec(), Open: inv.Open.Dec(), Note: k.Note, NoteHash: fastpay.NoteHash(k.Note).Hex(),
 		Expired: k.Expired(a.cfg.Now()), Removed: k.Removed, Peers: document.List(k.Peers), Made: document.Micros(k.Made),
 	}
 	doc.Symbol, doc.Decimals = api.TokenOf(a.network, k.Asset)
@@ -177,7 +186,7 @@ func (a serviceAdapter) describeRequest(k *KeptRequest) (api.PaymentRequest, err
 func (a serviceAdapter) describeInvoice(inv *Invoice) api.Invoice {
 	doc := api.Invoice{
 		Schema: api.InvoiceSchema, Number: inv.Note, State: string(inv.State), URI: inv.String(), Payee: inv.Payee.Hex(), Asset: inv.Asset.Hex(),
-		Amount: inv.Amount.Dec(), Paid: inv.Paid.Dec(), Refunded: inv.Refunded.Dec(), Open: inv.Open.Dec(),
+		Amount: inv.Amount.Dec(), Paid: inv.Paid.Dec(), Refunded: inv.Refunded.Dec(), Open: inv.Open.Dec(), Excess: inv.Excess.Dec(),
 		Made: document.Micros(inv.Made), Removed: inv.Removed,
 	}
 	doc.Symbol, doc.Decimals = api.TokenOf(a.network, inv.Asset)
@@ -195,10 +204,21 @@ func (a serviceAdapter) linkAndExpiry(k *KeptRequest) (link, expires *string) {
 	return link, expires
 }
 
+func (a serviceAdapter) describeRefunds(refunds []Refund) []api.Refund {
+	docs := make([]api.Refund, len(refunds))
+	for i := range refunds {
+		docs[i] = a.describeRefund(&refunds[i])
+	}
+	return docs
+}
+
 func (a serviceAdapter) describeRefund(r *Refund) api.Refund {
 	doc := api.Refund{
 		TxID: r.ID.Hex(), Key: document.OrNull(r.Key), Payer: r.Payer.Hex(), To: r.To.Hex(), Asset: r.Asset.Hex(), Amount: r.Amount.Dec(),
 		State: r.State(), Stage: r.Stage, Made: document.Micros(r.Made),
+	}
+	if r.Order != (fastpay.ID{}) {
+		doc.Order = r.Order.Hex()
 	}
 	if !r.Fee.IsZero() {
 		doc.Fee = r.Fee.Dec()

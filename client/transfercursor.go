@@ -39,6 +39,7 @@ type cursor struct {
 	Opened uint64 // when the cursor was created, in Unix microseconds
 	Next   uint64 // this block and all later ones; 0 before the chain was seen
 	Missed []span // earlier blocks
+	Time   uint64 `rlp:"optional"` // of the block before Next, or 0 if unknown
 }
 
 // loadCursor reads the cursor, and creates it if the store has none.

@@ -19,6 +19,7 @@ type transferHints struct {
 	mu      sync.Mutex // guards the fields below
 	started bool
 	known   span
+	time    uint64 // of the last known block
 	paid    map[common.Address]bool
 }
 
@@ -30,7 +31,7 @@ func newTransferHints(c *Client) *transferHints {
 func (n *transferHints) add(u *tempo.Update) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.known.Last = u.Finalized.Number
+	n.known.Last, n.time = u.Finalized.Number, u.Finalized.Time
 	if !n.started || u.Behind > maxSpan { // the follower is so far behind that the node may have pruned these blocks
 		n.started, n.known.First = true, n.known.Last+1
 	} else if u.MayTransfer() {
@@ -39,13 +40,13 @@ func (n *transferHints) add(u *tempo.Update) {
 	n.wake.Notify()
 }
 
-// take returns the finalized blocks that the follower has reported since the last call, the accounts that may have
-// received a transfer in them, and all accounts.
-func (n *transferHints) take() (known span, paid, accounts []common.Address) {
+// take returns the finalized blocks that the follower has reported since the last call, the time of the last one, the
+// accounts that may have received a transfer in them, and all accounts.
+func (n *transferHints) take() (known span, lastTime uint64, paid, accounts []common.Address) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	known, paid = n.known, slices.Collect(maps.Keys(n.paid))
 	n.known.First = known.Last + 1
 	clear(n.paid)
-	return known, paid, n.c.accounts.all()
+	return known, n.time, paid, n.c.accounts.all()
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -27,12 +28,12 @@ const (
 	transferRetryDelay = 10 * time.Second
 )
 
-// transferReader passes ordinary transfers to the client's accounts to the order book. The goroutine of run owns all
-// fields except hints and finding.
+// transferReader passes the money that the client's accounts receive on the chain to the order book: ordinary transfers,
+// and payments that no peer may have any more. The goroutine of run owns all fields except hints and status.
 type transferReader struct {
 	c       *Client
 	hints   *transferHints
-	finding atomic.Pointer[health.Finding] // nil while healthy
+	status  atomic.Pointer[transferStatus]
 	minimum map[common.Address]uint256.Int // the network's minimum amount, by token
 
 	cursor
@@ -48,16 +49,39 @@ type transferReader struct {
 	write    map[string][]byte         // entries to store together with the cursor
 }
 
-func newTransferReader(c *Client) (r *transferReader, err error) {
-	r = &transferReader{c: c, hints: newTransferHints(c), minimum: make(map[common.Address]uint256.Int), size: maxSpan, write: make(map[string][]byte)}
-	for _, a := range c.cfg.Rules.Assets() {
-		r.minimum[a.Address] = a.MinAmount
+// transferStatus is the reader's progress after a step.
+type transferStatus struct {
+	unread  uint64          // first block that is still to be read; 0 before the chain was seen
+	time    uint64          // of the block before it, or 0 if unknown
+	pruned  bool            // earlier blocks could not be read
+	finding *health.Finding // nil while healthy
+}
+
+// problem returns the text of the finding as an error, or nil.
+func (s *transferStatus) problem() error {
+	if s.finding == nil {
+		return nil
 	}
+	return errors.New(s.finding.Text)
+}
+
+func newTransferReader(c *Client) (r *transferReader, err error) {
+	r = &transferReader{c: c, hints: newTransferHints(c), minimum: minimumAmounts(c.cfg.Rules), size: maxSpan, write: make(map[string][]byte)}
 	if r.cursor, err = loadCursor(c.cfg.Store, c.cfg.Now()); err != nil {
 		return nil, err
 	}
+	r.publish(nil)
 	r.inactive, err = loadPayees(c.cfg.Store)
 	return r, err
+}
+
+// minimumAmounts returns the network's minimum amount of each token.
+func minimumAmounts(rules *fastpay.Rules) map[common.Address]uint256.Int {
+	minimum := make(map[common.Address]uint256.Int)
+	for _, a := range rules.Assets() {
+		minimum[a.Address] = a.MinAmount
+	}
+	return minimum
 }
 
 // run reads transfers until ctx ends or the store fails.
@@ -71,13 +95,21 @@ func (r *transferReader) run(ctx context.Context) error {
 		if err := r.step(ctx); err != nil {
 			return err
 		}
-		r.finding.Store(r.problem())
+		r.publish(r.problem())
 	}
+}
+
+func (r *transferReader) publish(finding *health.Finding) {
+	s := &transferStatus{unread: r.Next, time: r.Time, pruned: len(r.pruned) > 0, finding: finding}
+	if gaps := mergeSpans(slices.Concat(r.Missed, r.failed)...); len(gaps) > 0 {
+		s.unread, s.time = gaps[0].First, 0
+	}
+	r.status.Store(s)
 }
 
 // step reads the missed blocks, and then the new ones.
 func (r *transferReader) step(ctx context.Context) error {
-	known, paid, accounts := r.hints.take()
+	known, lastTime, paid, accounts := r.hints.take()
 	if r.Next == 0 {
 		if r.Next, r.failure = r.firstBlock(ctx, known.First); r.failure != nil {
 			return ctx.Err() // retried at the next block
@@ -91,7 +123,7 @@ func (r *transferReader) step(ctx context.Context) error {
 		r.Missed, r.failed = append(r.Missed, r.failed...), nil
 	}
 	r.Missed = mergeSpans(append(r.Missed, span{r.Next, known.First - 1})...)
-	r.Next = max(r.Next, known.First)
+	r.Next, r.Time = max(r.Next, known.First), 0
 	for len(r.Missed) > 0 {
 		found := r.readMissed(ctx)
 		if err := errors.Join(r.save(found), ctx.Err()); err != nil {
@@ -99,7 +131,7 @@ func (r *transferReader) step(ctx context.Context) error {
 		}
 	}
 	found := r.read(ctx, span{r.Next, known.Last}, paid)
-	r.Next = max(r.Next, known.Last+1)
+	r.Next, r.Time = max(r.Next, known.Last+1), lastTime
 	if len(found) == 0 && len(r.write) == 0 && r.Next < r.stored+quietBlocks {
 		return nil
 	}
@@ -179,20 +211,25 @@ func (r *transferReader) read(ctx context.Context, s span, payees []common.Addre
 	if len(payees) == 0 {
 		return nil
 	}
-	all, err := r.c.cfg.Transfers.Received(ctx, tempo.ReceivedFilter{Payees: payees, Tokens: slices.Collect(maps.Keys(r.minimum)), First: s.First, Last: s.Last})
+	all, err := r.c.cfg.Transfers.Received(ctx, tempo.ReceivedFilter{
+		Payees: payees, Tokens: slices.Collect(maps.Keys(r.minimum)), First: s.First, Last: s.Last, InVault: true,
+	})
 	if err != nil {
 		r.fail(s, err)
 		return nil
 	}
 	r.size = min(maxSpan, r.size+r.size/4+1)
 	for _, t := range all {
-		if minimum := r.minimum[t.Token]; t.Amount.Lt(&minimum) || r.c.accounts.signer(t.From) != nil {
+		if r.c.accounts.signer(t.From) != nil {
 			r.c.metrics.transfersIgnored.Inc()
 			continue
 		}
 		received := orders.Received{
 			Transfer: orders.Transfer{TxHash: t.TxHash, LogIndex: t.LogIndex, Block: t.Block.Number, Memo: t.Memo},
-			Payer:    t.From, Payee: t.To, Asset: t.Token, Amount: &t.Amount, Time: t.Block.Time, Seq: r.c.kind.laneSlot(&t),
+			Payer:    t.From, Payee: t.To, Asset: t.Token, Amount: &t.Amount, Time: t.Block.Time, BelowMinimum: t.Amount.Lt(new(r.minimum[t.Token])),
+		}
+		if lane, ok := r.c.cfg.Rules.LaneOf(t.Sender, t.NonceKey); ok && lane.Asset == t.Token {
+			received.Seq = &t.Nonce
 		}
 		found = append(found, received)
 	}
@@ -217,7 +254,7 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 	}
 	write, durable := r.write, len(found) > 0 || len(r.write) > 0
 	r.write, r.stored = make(map[string][]byte), r.Next
-	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, mergeSpans(slices.Concat(r.Missed, r.failed, r.pruned)...)})
+	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, mergeSpans(slices.Concat(r.Missed, r.failed, r.pruned)...), r.Time})
 	if err != nil {
 		return err
 	}
@@ -247,7 +284,7 @@ func (r *transferReader) problem() *health.Finding {
 
 // health fails if transfers may be missing from the orders.
 func (r *transferReader) health(health.Severity) health.Finding {
-	if f := r.finding.Load(); f != nil {
+	if f := r.status.Load().finding; f != nil {
 		return *f
 	}
 	return health.Good("transfers on the chain are being recorded as orders")

@@ -26,7 +26,7 @@ type Received struct {
 	Block    Header
 
 	// Sender, NonceKey and Nonce distinguish a lane's payment from an ordinary transfer. They are zero unless From sent
-	// the transaction itself, with a 2D nonce.
+	// the transaction itself, with a 2D nonce, or the payment was made inside the vault.
 	Sender   common.Address
 	NonceKey uint256.Int
 	Nonce    uint64
@@ -38,6 +38,8 @@ type ReceivedFilter struct {
 	Tokens      []common.Address // empty selects all TIP-20 tokens
 	Memos       []common.Hash    // empty selects transfers with any memo or none
 	First, Last uint64           // block numbers, inclusive
+	// InVault also selects the payments inside the vault, if there is one. Their memo is their tx id.
+	InVault bool
 }
 
 // maxPayeeFilters bounds the filters for one block range. If the payees need more, all transfers are read.
@@ -61,13 +63,14 @@ func (c *Chain) Received(ctx context.Context, f ReceivedFilter) ([]Received, err
 	}
 	var found []Received
 	payees := tx76.NewAccounts(f.Payees...)
-	for _, filter := range f.logFilters() {
+	for _, filter := range f.logFilters(c.opts.Vault) {
 		logs, err := c.allLogs(ctx, filter, f.First, f.Last)
 		if err != nil {
 			return nil, err
 		}
 		found = append(found, slices.DeleteFunc(transfersOf(logs), func(r Received) bool {
-			return !payees.Has(r.To) || !c.isIncomingPayment(&r) || len(f.Memos) > 0 && !slices.Contains(f.Memos, r.Memo)
+			selected := (len(f.Memos) == 0 || slices.Contains(f.Memos, r.Memo)) && (len(f.Tokens) == 0 || slices.Contains(f.Tokens, r.Token))
+			return !selected || !payees.Has(r.To) || !c.isIncomingPayment(&r)
 		})...)
 	}
 	slices.SortFunc(found, compareReceived)
@@ -87,30 +90,43 @@ func compareReceived(a, b Received) int {
 }
 
 // logFilters returns filters that match each log of the selected transfers once. They may match other logs too.
-func (f *ReceivedFilter) logFilters() (filters []logFilter) {
-	to := func(payees []common.Hash) logFilter {
+func (f *ReceivedFilter) logFilters(vault common.Address) (filters []logFilter) {
+	add := func(payees []common.Hash) {
+		topics := [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, nil, payees}
 		if len(f.Memos) > 0 && len(f.Memos) <= maxFilterAccounts {
-			return logFilter{Address: f.Tokens, Topics: [][]common.Hash{{TopicTransferWithMemo}, nil, payees, f.Memos}}
+			topics = [][]common.Hash{{TopicTransferWithMemo}, nil, payees, f.Memos}
 		}
-		return logFilter{Address: f.Tokens, Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, nil, payees}}
+		filters = append(filters, logFilter{Address: f.Tokens, Topics: topics})
+		if f.InVault && vault != (common.Address{}) {
+			filters = append(filters, logFilter{Address: []common.Address{vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2}, nil, nil, payees}})
+		}
 	}
 	if len(f.Payees) > maxPayeeFilters*maxFilterAccounts {
-		return []logFilter{to(nil)}
+		add(nil)
+		return filters
 	}
 	words := make([]common.Hash, len(f.Payees))
 	for i, payee := range f.Payees {
 		words[i] = addressWord(payee)
 	}
 	for some := range slices.Chunk(distinct(words), maxFilterAccounts) {
-		filters = append(filters, to(some))
+		add(some)
 	}
 	return filters
 }
 
-// transfersOf parses transfer logs. A TransferWithMemo log and the equal Transfer log before it count as one transfer.
+// transfersOf parses transfer logs and the vault's logs of payments. A TransferWithMemo log and the equal Transfer log
+// before it count as one transfer.
 func transfersOf(logs []types.Log) (found []Received) {
 	for i := range logs {
 		log := &logs[i]
+		block := Header{Number: log.BlockNumber, Hash: log.BlockHash}
+		if m, ok := parseVaultMove(log); ok && m.id != (common.Hash{}) {
+			found = append(found, Received{
+				Token: m.token, From: m.from, To: m.to, Amount: m.amount, Memo: m.id, TxHash: log.TxHash, LogIndex: uint64(log.Index), Block: block,
+				Sender: m.from, NonceKey: VaultKey(m.token), Nonce: m.seq,
+			})
+		}
 		t, plain := ParseTransfer(log)
 		m, withMemo := ParseTransferWithMemo(log)
 		if !plain && !withMemo {
@@ -126,7 +142,7 @@ func transfersOf(logs []types.Log) (found []Received) {
 		}
 		found = append(found, Received{
 			Token: t.Token, From: t.From, To: t.To, Amount: t.Amount, Memo: m.Memo,
-			TxHash: log.TxHash, LogIndex: uint64(log.Index), Block: Header{Number: log.BlockNumber, Hash: log.BlockHash},
+			TxHash: log.TxHash, LogIndex: uint64(log.Index), Block: block,
 		})
 	}
 	return found
@@ -179,7 +195,7 @@ func (c *Chain) completeReceived(ctx context.Context, found []Received) error {
 	for i := range found {
 		r := &found[i]
 		r.Block = blocks[r.Block.Hash].Header
-		if slot := used[r.TxHash]; slot.Owner == r.From {
+		if slot := used[r.TxHash]; slot.Owner == r.From && r.Sender == (common.Address{}) {
 			r.Sender, r.NonceKey, r.Nonce = slot.Owner, slot.NonceKey, slot.Nonce
 		}
 	}

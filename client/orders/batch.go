@@ -6,7 +6,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
-	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
 
@@ -22,6 +21,8 @@ type batch struct {
 	queryNode bool
 	// needsSave is set if a payment was accepted that the payee may have to settle alone.
 	needsSave bool
+	// undecided is set if a transfer of this batch keeps waiting for its payment.
+	undecided bool
 	// capacity caches [Config.Capacity]; nil until it is needed.
 	capacity *int
 }
@@ -33,12 +34,6 @@ func (b *Book) newBatch() *batch {
 type queuedMessage struct {
 	queue queueKey
 	undelivered
-}
-
-// paidFor identifies a request by the fields that a payment has.
-type paidFor struct {
-	note  common.Hash
-	asset common.Address
 }
 
 // commit syncs the changes and then queues their messages.
@@ -93,6 +88,10 @@ func (t *batch) consider(f paymentState) error {
 		w = &waiting{number: b.nextWaiting}
 		b.nextWaiting++
 	}
+	if w.certified.IsZero() && f.payment.Stage.Rank() >= fastpay.StageCertified.Rank() {
+		// Requests expire by the chain's time, which a slow local clock must not extend.
+		w.certified = time.UnixMicro(max(b.cfg.Now().UnixMicro(), int64(f.time)*1e6))
+	}
 	f.payment.Unprovable = w.proofTimedOut(f, b.cfg.Now())
 	f.payment.Unsettleable = t.unsettleable(f)
 	env := f.tx.Envelope()
@@ -112,7 +111,7 @@ func (t *batch) consider(f paymentState) error {
 	delete(b.outOfOrder, f.id)
 	o := &openOrder{storedOrder: &storedOrder{
 		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Fee: env.Fee, Note: env.Note,
-		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason,
+		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason, Time: paymentTime(w.certified, f).UnixMicro(),
 	}}
 	t.needsSave = t.needsSave || !f.payment.Stage.Executed()
 	if f.qc != nil { // otherwise it is final and will not need to be restored
@@ -126,7 +125,7 @@ func (t *batch) accept(o *openOrder, f paymentState) error {
 	b := t.book
 	o.Number, o.State, o.Stage = b.nextOrder, Accepted, f.payment.Stage
 	b.nextOrder++
-	if err := t.matchRequest(o, f); err != nil {
+	if err := t.matchRequest(f.id, o.storedOrder, o.Note); err != nil {
 		return err
 	}
 	t.write.set(numberKey(storekey.ClientOrderPosition, o.Number, f.id), nil)
@@ -139,6 +138,7 @@ func (t *batch) accept(o *openOrder, f paymentState) error {
 	if err := t.addMessage(o, f, KindAccepted); err != nil {
 		return err
 	}
+	t.noteLag(o.storedOrder)
 	if err := t.checkPaidInFull(o, f); err != nil {
 		return err
 	}
@@ -161,66 +161,6 @@ func (w *waiting) proofTimedOut(f paymentState, now time.Time) bool {
 	return now.Sub(w.unproved) >= proofWait
 }
 
-// matchRequest finds an order's request and counts the order toward it.
-func (t *batch) matchRequest(o *openOrder, f paymentState) error {
-	b := t.book
-	if b.cfg.Requests == nil || o.Note == (common.Hash{}) {
-		return nil
-	}
-	asked, ok := b.cfg.Requests.ByNote(o.Note)
-	if !ok || asked.Payee != (common.Address{}) && asked.Payee != f.payee {
-		return nil
-	}
-	before, err := t.paidFor(o)
-	if err != nil {
-		return err
-	}
-	if o.Asset == asked.Asset {
-		before = asked.since(before)
-	}
-	o.Match = match(asked, o.Asset, *o.Amount, before, f.time)
-	t.write.set(requestIndexKey(o.Note, asked.Made, o.Number), f.id[:])
-	return t.pay(o)
-}
-
-// paidFor returns the total paid with an order's note and asset.
-func (t *batch) paidFor(o *openOrder) (uint256.Int, error) {
-	if sum, changed := t.paid[paidFor{o.Note, o.Asset}]; changed {
-		return sum, nil
-	}
-	return t.book.Paid(o.Note, o.Asset)
-}
-
-// pay adds an order to its request's total.
-func (t *batch) pay(o *openOrder) error {
-	sum, err := t.paidFor(o)
-	if _, overflow := sum.AddOverflow(&sum, o.Amount); overflow {
-		sum.SetAllOne()
-	}
-	t.paid[paidFor{o.Note, o.Asset}] = sum
-	return err
-}
-
-// unpay subtracts an order from its request's total.
-func (t *batch) unpay(o *openOrder) error {
-	sum, err := t.paidFor(o)
-	if _, underflow := sum.SubOverflow(&sum, o.Amount); underflow {
-		sum.Clear()
-	}
-	t.paid[paidFor{o.Note, o.Asset}] = sum
-	return err
-}
-
-// counts reports whether an order counts toward the request that now has its note. An order for an earlier request with
-// that note does not.
-func (t *batch) counts(o *openOrder) bool {
-	if o.Match == nil {
-		return false
-	}
-	asked, ok := t.book.cfg.Requests.ByNote(o.Note)
-	return !ok || asked.Made.UnixMicro() <= o.Messages[0].At
-}
-
 // updateOrder applies a payment's stage to its order.
 func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 	b, stage := t.book, f.payment.Stage
@@ -229,15 +169,15 @@ func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 	var err error
 	switch {
 	case stage == fastpay.StageFinalized:
-		if o.State == Reversed && t.counts(o) {
-			err = errors.Join(t.pay(o), t.checkPaidInFull(o, f))
+		if o.State == Reversed && t.counts(o.storedOrder) {
+			err = errors.Join(t.pay(o.storedOrder), t.checkPaidInFull(o, f))
 		}
 		o.State = Final
 		err = errors.Join(err, t.addMessage(o, f, KindFinal))
 	case stage.Terminal() && o.State == Accepted:
 		o.State = Reversed
-		if t.counts(o) {
-			err = t.unpay(o)
+		if t.counts(o.storedOrder) {
+			err = t.unpay(o.storedOrder)
 		}
 		err = errors.Join(err, t.addMessage(o, f, KindReversed))
 	case o.Over:

@@ -38,6 +38,10 @@ type Config struct {
 	// Reopened returns the amount of a request that is due again because partial payments were refunded. made is
 	// [Asked.Made]. It may be nil.
 	Reopened func(note common.Hash, made time.Time) (uint256.Int, error)
+	// Refunded reports whether a refund was ordered for an order that had no request. It may be nil.
+	Refunded func(id fastpay.ID) (bool, error)
+	// OnIgnored, if not nil, is called for each transfer with [Received.BelowMinimum] that does not become an order.
+	OnIgnored func()
 	// Capacity returns the number of pending payments whose chain fees can be paid: [math.MaxInt] unless no
 	// validator can pay, and then the number that the payee can pay for. Further payments wait for a block. It may be nil.
 	Capacity func() int
@@ -74,7 +78,7 @@ type Store interface {
 	Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (more bool, err error)) error
 }
 
-// Requests finds a payment request by the SHA-256 of its note.
+// Requests finds the newest payment request with a note, by the note's SHA-256.
 type Requests interface {
 	ByNote(note common.Hash) (Asked, bool)
 }
@@ -82,15 +86,15 @@ type Requests interface {
 // Book holds the incoming orders of a payee's accounts. Create it with [Open], run it once, and deliver its messages
 // with [Book.Deliver]. It is safe for concurrent use.
 type Book struct {
-	cfg         Config
-	metrics     *metrics
-	inVault     bool           // the network's money is in a vault
-	certified   bool           // the policy can accept a payment before a block includes it
-	sponsor     common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
-	fetcher     Fetcher
-	saver       Saver
-	queued      wake.Signal // there are new messages
-	payeesAdded wake.Signal // there are more payees
+	cfg       Config
+	metrics   *metrics
+	inVault   bool           // the network's money is in a vault
+	certified bool           // the policy can accept a payment before a block includes it
+	sponsor   common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
+	fetcher   Fetcher
+	saver     Saver
+	queued    wake.Signal // there are new messages
+	rescan    wake.Signal // a scan is due although the Board has not changed
 
 	mu          sync.Mutex // guards the fields below
 	payees      map[common.Address]bool
@@ -111,7 +115,8 @@ type Book struct {
 	nextMessage uint64
 	events      eventLog
 	kept        int
-	indexed     uint64 // the request index covers the orders below this number
+	indexed     uint64        // the request index covers the orders below this number
+	maxLag      time.Duration // bounds the time from any order's payment to its acceptance
 
 	// State of the scan.
 	cursor       uint64      // version of the Board
@@ -132,7 +137,9 @@ type openOrder struct {
 type waiting struct {
 	number   uint64 // order of arrival
 	decision acceptance.Decision
-	unproved time.Time // since when it has been final without a QC, or zero
+	// certified is when the payment was first seen with a quorum, or zero.
+	certified time.Time
+	unproved  time.Time // since when it has been final without a QC, or zero
 }
 
 type messageKey struct {
@@ -164,7 +171,7 @@ func Open(cfg Config) (*Book, error) {
 		cfg.Jitter = rand.Float64
 	}
 	b := &Book{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), queued: wake.NewSignal(), payeesAdded: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), queued: wake.NewSignal(), rescan: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
 		open: make(map[fastpay.ID]*openOrder), closed: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
 		outstanding: make(map[common.Address]*tally), undelivered: make(map[queueKey][]undelivered),
 		retryNow: make(map[queueKey]bool), failures: make(map[messageKey]deliveryFailure), outOfOrder: make(map[fastpay.ID]time.Time),
@@ -176,7 +183,7 @@ func Open(cfg Config) (*Book, error) {
 		}
 	})
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
-	if err := errors.Join(b.load(), b.loadIndexed(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
+	if err := errors.Join(b.load(), b.loadIndexed(), b.loadMaxLag(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	return b, nil
@@ -244,7 +251,7 @@ func (b *Book) Watch(accounts ...common.Address) {
 			b.added = append(b.added, a)
 		}
 	}
-	b.payeesAdded.Notify()
+	b.rescan.Notify()
 }
 
 // Run tracks the payments to the accounts until ctx ends or the store fails. Call it once. After an error the book may
@@ -264,7 +271,7 @@ func (b *Book) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-changed:
-		case <-b.payeesAdded:
+		case <-b.rescan:
 		case <-again:
 		}
 	}

@@ -40,6 +40,7 @@ func TestAnOrderIsAcceptedThenFinal(t *testing.T) {
 			Schema: orders.Schema, MessageID: message(tx, orders.KindAccepted), Kind: orders.KindAccepted, TxID: tx.ID().Hex(),
 			Payer: tx.Envelope().Sender.Hex(), Payee: seller.Hex(), Asset: asset.Hex(), Amount: "5", Note: tx.Envelope().Note.Hex(),
 			Stage: fastpay.StageCertified, Rule: 1, Reason: "rule 1", Height: "1", UnixMicros: doc.UnixMicros, QC: doc.QC,
+			PaidUnixMicros: doc.UnixMicros,
 		}, doc)
 		file, err := json.Marshal(doc.QC)
 		require.NoError(t, err)

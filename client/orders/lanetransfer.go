@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -59,7 +60,7 @@ func transferOrderKey(e effect) []byte {
 }
 
 func parseReceived(value []byte) (r Received, err error) {
-	if err := json.Unmarshal(value, &r); err != nil || r.Amount == nil || r.Seq == nil {
+	if err := json.Unmarshal(value, &r); err != nil || r.Amount == nil || r.Seq == nil && !r.BelowMinimum {
 		return r, fmt.Errorf("store is damaged: unreadable transfer: %w", err)
 	}
 	return r, nil
@@ -118,6 +119,10 @@ func (b *Book) decideAwaiting() error {
 // decide either matches a transfer to its payment's order or makes it an order of its own. It returns false if the
 // transfer must keep waiting.
 func (t *batch) decide(l *laneTransfer) (decided bool, err error) {
+	if l.BelowMinimum {
+		return t.decideSmall(l)
+	}
+	defer func() { t.undecided = t.undecided || !decided }()
 	b, r := t.book, &l.Received
 	s, known, err := b.stored(r.Memo)
 	if err != nil || known && s == nil { // a pruned order must not be delivered again
@@ -169,12 +174,13 @@ func (t *batch) joinTransferOrder(tx *fastpay.Tx) (joined bool, err error) {
 		return true, err
 	}
 	s.Note = tx.Envelope().Note
-	o, f := &openOrder{storedOrder: s}, b.stateOfTransfer(&r)
-	if err := t.matchRequest(o, f); err != nil {
-		return true, err
+	// The shop may have assigned or refunded the order in the meantime.
+	handled := s.Assigned != 0
+	if b.cfg.Refunded != nil && !handled {
+		handled, err = b.cfg.Refunded(r.ID())
 	}
-	if err := t.checkPaidInFull(o, f); err != nil {
-		return true, err
+	if err != nil || handled {
+		return true, errors.Join(err, t.write.put(r.ID(), s))
 	}
-	return true, t.write.put(f.id, s)
+	return true, t.rematch(r.ID(), s, s.Note)
 }

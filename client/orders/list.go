@@ -21,7 +21,9 @@ type Filter struct {
 	// Since (inclusive) and Until (exclusive) bound the time of acceptance. Zero means no bound. Waiting payments count
 	// as newer than any bound.
 	Since, Until time.Time
-	Limit        int // at least 1
+	// ByPayment applies Since and Until to [Order.Time] instead. The order of the list stays that of acceptance.
+	ByPayment bool
+	Limit     int // at least 1
 	// Before is the [Page.Next] of the previous page, or 0 to start with the newest order.
 	Before uint64
 }
@@ -82,7 +84,11 @@ func (b *Book) Page(f Filter) (page Page, err error) {
 	if f.State == Waiting {
 		return page, nil
 	}
-	last, err := b.acceptedBefore(f.Until)
+	until := f.Until
+	if f.ByPayment {
+		until = b.acceptanceBound(until)
+	}
+	last, err := b.acceptedBefore(until)
 	if err != nil {
 		return page, err
 	}
@@ -95,7 +101,7 @@ func (b *Book) Page(f Filter) (page Page, err error) {
 		if o.Messages[0].At.Before(f.Since) {
 			return false, nil
 		}
-		if !f.fits(&o) {
+		if !f.fits(&o) || f.ByPayment && !o.paidIn(f.Since, f.Until) {
 			return true, nil
 		}
 		return add(o, binary.BigEndian.Uint64(key[1:9])+1), nil

@@ -51,7 +51,8 @@ type Document struct {
 	Note      string `json:"note"` // SHA-256 of the payer's text, or zeros
 	// Request is the payment request that the note matches, or null.
 	Request *RequestDocument `json:"request"`
-	// NoteText is the payer's text, if it had arrived when the message was created. A request's own note is in Request.
+	// NoteText is the payer's text, if it had arrived when the message was created, or a transfer's memo. A request's
+	// own note is in Request.
 	NoteText string `json:"note_text,omitempty"`
 	// Stage is the payment's stage when the message was created.
 	Stage fastpay.Stage `json:"stage"`
@@ -60,6 +61,8 @@ type Document struct {
 	Reason     string `json:"reason"`
 	Height     string `json:"height"`
 	UnixMicros string `json:"unix_micros"`
+	// PaidUnixMicros is [Order.Time]. Messages of older versions lack it.
+	PaidUnixMicros string `json:"paid_unix_micros,omitempty"`
 	// QC proves the payment to anyone who has the network file. It is null if the payment is on the chain and this peer
 	// has no QC.
 	QC *fastpay.QCFile `json:"qc"`
@@ -74,11 +77,12 @@ type RequestDocument struct {
 	PaidBefore string  `json:"paid_before"`
 	Verdict    Verdict `json:"verdict"`
 	Late       bool    `json:"late"`
+	Removed    bool    `json:"removed,omitempty"` // never in a message; see [Match.Removed]
 }
 
 // Document returns the JSON form of m.
 func (m *Match) Document() *RequestDocument {
-	return &RequestDocument{m.Note, m.Asked.Dec(), m.PaidBefore.Dec(), m.Verdict, m.Late}
+	return &RequestDocument{m.Note, m.Asked.Dec(), m.PaidBefore.Dec(), m.Verdict, m.Late, m.Removed}
 }
 
 func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now time.Time) Document {
@@ -86,9 +90,9 @@ func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now 
 		Schema: Schema, MessageID: MessageID(o.ID, kind), Kind: kind, TxID: o.ID.Hex(),
 		Payer: o.Payer.Hex(), Payee: o.Payee.Hex(), Asset: o.Asset.Hex(), Amount: o.Amount.Dec(), Note: o.Note.Hex(),
 		Stage: o.Stage, Rule: o.Decision.Rule, Reason: o.Decision.Reason, Transfer: o.Transfer, NoteText: o.NoteText,
-		Height: fmt.Sprint(height), UnixMicros: fmt.Sprint(now.UnixMicro()),
+		Height: fmt.Sprint(height), UnixMicros: fmt.Sprint(now.UnixMicro()), PaidUnixMicros: fmt.Sprint(min(o.Time.UnixMicro(), now.UnixMicro())),
 	}
-	if o.Match != nil {
+	if o.Match != nil && !o.Match.Removed {
 		d.Request = o.Match.Document()
 	}
 	if qc != nil {

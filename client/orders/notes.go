@@ -1,7 +1,7 @@
 package orders
 
 import (
-	"cmp"
+	"bytes"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -48,17 +48,21 @@ func (b *Book) expectText(f paymentState) (soon bool, err error) {
 	if b.cfg.Notes == nil || note == (common.Hash{}) || f.payment.Stage.Rank() < fastpay.StageAccepted.Rank() {
 		return false, nil
 	}
-	if b.cfg.Requests != nil {
-		if asked, ok := b.cfg.Requests.ByNote(note); ok && cmp.Or(asked.Payee, payee) == payee {
-			return false, nil
-		}
+	if _, ok := b.request(note, payee); ok {
+		return false, nil
 	}
 	return b.cfg.Notes.Expect(f.tx)
 }
 
-// addText sets an order's note text, if it has arrived.
+// addText sets an order's note text, if it has arrived or is in the memo of its transfer.
 func (b *Book) addText(o *Order) (err error) {
-	if b.cfg.Notes != nil && o.Note != (common.Hash{}) {
+	switch {
+	case o.NoteText != "" || o.Note == (common.Hash{}):
+	case o.Transfer != nil:
+		if text := string(bytes.Trim(o.Transfer.Memo[:], "\x00")); fastpay.NoteHash(text) == o.Note {
+			o.NoteText = text
+		}
+	case b.cfg.Notes != nil:
 		o.NoteText, err = b.cfg.Notes.Text(o.ID)
 	}
 	return err

@@ -34,11 +34,16 @@ type Order struct {
 	Note   common.Hash // SHA-256 of the payer's text, or zeros
 	State  State
 	Stage  fastpay.Stage
+	// Time is when the payment was made: the time of its QC if the wallet was online then, and otherwise of its block.
+	// It is never after the order's acceptance, and zero while the order is waiting.
+	Time time.Time
 	// Decision explains why it was accepted or is waiting.
 	Decision acceptance.Decision
 	// Match relates the order to the request that its note matches. It is nil if there is none.
 	Match *Match
-	// NoteText is the payer's text, if it has arrived. It is untrusted input: escape it before displaying it.
+	// Assigned is when [Book.Assign] last changed Match, or zero.
+	Assigned time.Time
+	// NoteText is the payer's text, if it has arrived, or the text of a transfer's memo. It is untrusted input: escape it before displaying it.
 	NoteText string
 	// Messages are the order's messages, oldest first.
 	Messages []Message
@@ -61,9 +66,11 @@ const (
 type Match struct {
 	Note       string // the request's text
 	Asked      uint256.Int
-	PaidBefore uint256.Int // by earlier accepted payments for the same request, in the same asset
+	PaidBefore uint256.Int // by earlier accepted payments for the same request, in the same asset, less refunds that reopened it
 	Verdict    Verdict
-	Late       bool // it was accepted after the request had expired
+	Late       bool // it was paid after the request had expired
+	// Removed means that the request had been removed. Messages then omit the request, so that no goods are delivered.
+	Removed bool `json:",omitempty"`
 }
 
 // Asked is a payment request that payments can be matched to.
@@ -77,32 +84,5 @@ type Asked struct {
 	// received by then; the book counts only later payments.
 	Made       time.Time
 	PaidBefore uint256.Int
-}
-
-// since returns the amount paid for this request, given the total paid with its note.
-func (r *Asked) since(paid uint256.Int) uint256.Int {
-	if _, underflow := paid.SubOverflow(&paid, &r.PaidBefore); underflow {
-		paid.Clear()
-	}
-	return paid
-}
-
-// match compares a payment with a request. before is the amount already accepted for the request, and now is the chain
-// time in seconds.
-func match(r Asked, asset common.Address, amount, before uint256.Int, now uint64) *Match {
-	m := &Match{Note: r.Note, Asked: r.Amount, PaidBefore: before, Late: r.Expires > 0 && now >= r.Expires}
-	sum, overflow := new(uint256.Int).AddOverflow(&before, &amount)
-	switch {
-	case asset != r.Asset:
-		m.Verdict = WrongAsset
-	case !before.Lt(&r.Amount):
-		m.Verdict = Double
-	case overflow || sum.Gt(&r.Amount):
-		m.Verdict = Over
-	case sum.Eq(&r.Amount):
-		m.Verdict = Exact
-	default:
-		m.Verdict = Under
-	}
-	return m
+	Removed    bool // the payee has withdrawn the request
 }

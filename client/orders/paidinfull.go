@@ -1,36 +1,23 @@
 package orders
 
-import (
-	"slices"
-
-	"github.com/holiman/uint256"
-)
+import "slices"
 
 // checkPaidInFull adds a [KindPaidInFull] message if an order that was just counted toward its request has paid the
 // remainder.
 func (t *batch) checkPaidInFull(o *openOrder, f paymentState) error {
-	cfg := &t.book.cfg
-	if !cfg.PaidInFull || o.Match == nil || slices.ContainsFunc(o.Messages, func(m storedMessage) bool { return m.Kind == KindPaidInFull }) {
+	if !t.book.cfg.PaidInFull || o.Match == nil || slices.ContainsFunc(o.Messages, func(m storedMessage) bool { return m.Kind == KindPaidInFull }) {
 		return nil
 	}
-	asked, ok := cfg.Requests.ByNote(o.Note)
-	if !ok || asked.Asset != o.Asset {
+	asked, ok := t.book.request(o.requestNote(), o.Payee)
+	if !ok || asked.Removed || asked.Asset != o.Asset {
 		return nil
 	}
-	due := asked.Amount
-	if cfg.Reopened != nil {
-		again, err := cfg.Reopened(o.Note, asked.Made)
-		if err != nil {
-			return err
-		}
-		due.Add(&due, &again)
-	}
-	paid, err := t.paidFor(o)
-	if err != nil {
+	totals, err := t.totals(&asked, o.Asset)
+	if err != nil || totals.Paid.Lt(o.Amount) {
 		return err
 	}
-	paid = asked.since(paid)
-	if paid.Lt(&due) || !paid.Lt(new(uint256.Int).Add(&due, o.Amount)) {
+	totals.Paid.Sub(&totals.Paid, o.Amount)
+	if !totals.CompletedBy(*o.Amount) {
 		return nil // the request is still unpaid, or was already paid without this order
 	}
 	return t.addMessage(o, f, KindPaidInFull)

@@ -49,12 +49,12 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 			if s.Match == nil {
 				continue
 			}
-			made, err := madeOf(s.Note, time.UnixMicro(s.Messages[0].At))
+			made, err := madeOf(s.requestNote(), s.matchedAt())
 			if err != nil {
 				return err
 			}
 			if !made.IsZero() {
-				w.set(requestIndexKey(s.Note, made, s.Number), id[:])
+				w.set(requestIndexKey(s.requestNote(), made, s.Number), id[:])
 			}
 		}
 		return b.cfg.Store.Put(w, false) // unsynced: a crash only repeats the work

@@ -24,6 +24,8 @@ type paymentState struct {
 	final   bool
 	height  uint64 // of the latest block
 	time    uint64 // of the latest block, in seconds
+	// executed is the time of the block that has executed the payment, in seconds, or 0.
+	executed uint64
 }
 
 // recheckInterval is the minimum time between checks of the payments that wait for a limit.
@@ -86,7 +88,7 @@ func (b *Book) scan() (result scanResult) {
 			case !held:
 				delete(b.outOfOrder, id)
 				result.evicted = append(result.evicted, id)
-			case b.payees[tx.Recipient()] || b.open[id] != nil:
+			case b.incoming(tx) || b.open[id] != nil:
 				result.states = append(result.states, b.stateOf(board, tx))
 			}
 		}
@@ -96,6 +98,11 @@ func (b *Book) scan() (result scanResult) {
 	})
 	b.closed = nil // only the first scan covers the whole Board, and must not delay new payments
 	return result
+}
+
+// incoming reports whether a payment brings money to the accounts. Withdrawals and payments between the accounts do not.
+func (b *Book) incoming(tx *fastpay.Tx) bool {
+	return b.payees[tx.Recipient()] && !b.payees[tx.Sender()]
 }
 
 // sort puts payments into the order in which they are decided. Open orders come first, because their settlement frees
@@ -132,7 +139,7 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behi
 		}
 		below, known := board.Tx(f.tx.Envelope().Prev)
 		early := !known && behind
-		if known && b.payees[below.Recipient()] && b.open[below.ID()] == nil {
+		if known && b.incoming(below) && b.open[below.ID()] == nil {
 			_, waits := b.outOfOrder[below.ID()]
 			early = board.Unread(below.ID()) || waits && !scanned[below.ID()]
 		}
@@ -201,6 +208,10 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 		f.qc = b.proofOf(board, f.id)
 	}
 	f.payment.Proved = f.qc != nil
+	if o == nil && f.payment.Stage.Executed() {
+		outcome, _ := board.Outcome(f.id)
+		f.executed = outcome.BlockTime
+	}
 	if f.payment.Stage != fastpay.StageCertified && f.payment.Stage != fastpay.StageQueuedOnchain {
 		return f
 	}
@@ -245,7 +256,12 @@ func (b *Book) proofOf(board *fastpay.Board, id fastpay.ID) *fastpay.QC {
 	if held || o == nil {
 		return qc
 	}
-	qc, err := board.Rules().ParseQC(o.QC)
+	return parseQC(board, id, o.QC)
+}
+
+// parseQC verifies the QC that is stored with an order. It returns nil if that fails.
+func parseQC(board *fastpay.Board, id fastpay.ID, encoded []byte) *fastpay.QC {
+	qc, err := board.Rules().ParseQC(encoded)
 	if err != nil {
 		logger.Warnw("an order's QC no longer verifies; its messages are sent without it", "tx", id, "error", err)
 		return nil

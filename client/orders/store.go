@@ -37,6 +37,20 @@ type storedOrder struct {
 	Seq      *uint64         `json:"seq,omitempty"`  // nil for a transfer
 	Transfer *Transfer       `json:"transfer,omitempty"`
 	Messages []storedMessage `json:"messages"`
+
+	// The following times are in Unix microseconds.
+	Time     int64 `json:"time,omitempty"`     // of the payment; 0 in orders of older versions
+	Assigned int64 `json:"assigned,omitempty"` // of the last assignment to a request
+	// Text is the text of Note, if it was known only from the request that the order was moved away from.
+	Text string `json:"text,omitempty"`
+}
+
+// paidAt returns [Order.Time].
+func (s *storedOrder) paidAt() time.Time {
+	if len(s.Messages) > 0 && (s.Time == 0 || s.Time > s.Messages[0].At) {
+		return time.UnixMicro(s.Messages[0].At)
+	}
+	return time.UnixMicro(s.Time)
 }
 
 type storedMessage struct {
@@ -115,6 +129,10 @@ func (b *Book) view(id fastpay.ID, s *storedOrder) Order {
 	o := Order{
 		ID: id, Payer: s.Payer, Payee: cmp.Or(s.Payee, b.cfg.Account), Asset: s.Asset, Amount: *s.Amount, Fee: s.Fee, Note: s.Note, State: s.State, Stage: s.Stage,
 		Decision: acceptance.Decision{Accepted: true, At: s.At, Rule: s.Rule, Reason: s.Reason}, Match: s.Match, Transfer: s.Transfer,
+		Time: s.paidAt(), NoteText: s.Text,
+	}
+	if s.Assigned != 0 {
+		o.Assigned = time.UnixMicro(s.Assigned)
 	}
 	for _, m := range s.Messages {
 		shown := Message{Kind: m.Kind, Body: m.Body, At: time.UnixMicro(m.At)}

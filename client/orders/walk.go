@@ -24,16 +24,21 @@ func (b *Book) Each(since, until time.Time, visit func(Order) error) error {
 	}
 	return b.inBatches(first, end, func(ids []fastpay.ID) error {
 		for _, id := range ids {
-			o, known, err := b.Show(id)
-			if known {
-				err = visit(o)
-			}
-			if err != nil {
+			if err := b.visit(id, visit); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+}
+
+// visit calls f with an order, unless that was pruned.
+func (b *Book) visit(id fastpay.ID, f func(Order) error) error {
+	o, known, err := b.Show(id)
+	if !known {
+		return err
+	}
+	return f(o)
 }
 
 // inBatches visits the orders with numbers in [first, end).

@@ -32,7 +32,7 @@ const (
 	RouteWatch      = "/v1/watch"                             // GET ?id= → a stream of Payment, one line per change
 	RouteRequests   = "/v1/requests"                          // GET → Requests; POST AskRequest → PaymentRequest
 	RouteRequest    = "/v1/requests/{id}"                     // GET, DELETE → PaymentRequest; {id} is the SHA-256 of its note
-	RouteOrders     = "/v1/orders"                            // GET ?state=&limit= → Orders
+	RouteOrders     = "/v1/orders"                            // GET ?state=&limit= → Orders; since and until select by the time of payment
 	RouteOrder      = "/v1/orders/{id}"                       // GET → Order
 	RouteRedeliver  = "/v1/orders/{id}/redeliver"             // POST → Order
 	RouteMetrics    = "/metrics"                              // GET → Prometheus text
@@ -46,4 +46,10 @@ const (
 	RouteInvoices     = "/v1/invoices"         // GET ?state=&limit= → Invoices
 	RouteInvoice      = "/v1/invoice"          // GET ?number=&until= → Invoice
 	RouteRefunds      = "/v1/refunds"          // POST RefundRequest → Paid
+	RouteCatchUp      = "/v1/books"            // GET ?timeout= → an empty object, once the books agree with the chain
+
+	// These refunds have their own routes, so that an older peer cannot mistake them for a refund of everything.
+	RouteRefundExcess = "/v1/refunds/excess"      // POST RefundRequest → Paid
+	RouteRefundOrder  = "/v1/orders/{id}/refunds" // POST RefundRequest → Paid
+	RouteOrderInvoice = "/v1/orders/{id}/invoice" // POST AssignRequest, DELETE → Order
 )

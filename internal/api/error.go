@@ -32,6 +32,7 @@ const (
 	CodeRepeated    = "repeated" // an identical payment is still waiting for its quorum
 
 	CodeNeedsAddress = "needs_address" // the refund of an ordinary transfer requires a destination
+	CodeBehind       = "behind"        // the books have not caught up with the chain
 )
 
 // Error returns the message.

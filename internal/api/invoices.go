@@ -17,9 +17,10 @@ type Invoice struct {
 	Paid     string   `json:"paid"`
 	Refunded string   `json:"refunded"`
 	Open     string   `json:"open"`
+	Excess   string   `json:"excess"` // paid beyond Amount and not refunded
 	Made     string   `json:"made_unix_micros"`
 	Expires  *string  `json:"expires"`          // chain seconds; null for no expiry
-	Removed  bool     `json:"removed"`          // payments are no longer matched to it
+	Removed  bool     `json:"removed"`          // its request was removed
 	Orders   []Order  `json:"orders,omitzero"`  // left out in lists
 	Refunds  []Refund `json:"refunds,omitzero"` // left out in lists
 }
@@ -37,9 +38,10 @@ type Invoices struct {
 // InvoicesSchema names the format of Invoices.
 const InvoicesSchema = "allegro.invoices/v1"
 
-// Refund is a payment that returns money that was paid for an invoice.
+// Refund is a payment that returns money that was paid for an invoice or with an order.
 type Refund struct {
 	TxID     string        `json:"tx_id"`
+	Order    string        `json:"order_tx_id,omitempty"` // left out unless it refunds one order
 	Key      *string       `json:"key"`
 	Payer    string        `json:"payer"` // account that paid the invoice
 	To       string        `json:"to"`
@@ -53,7 +55,7 @@ type Refund struct {
 	Made     string        `json:"made_unix_micros"`
 }
 
-// RefundRequest asks a client for a refund. Only Number is required.
+// RefundRequest asks a client for a refund. Only Number is required, and only for the refund of an invoice.
 type RefundRequest struct {
 	Number string `json:"number"`
 	Until  string `json:"until"`  // selects an invoice that was created before this date
@@ -62,4 +64,9 @@ type RefundRequest struct {
 	Asset  string `json:"asset"`  // address or symbol; defaults to the invoice's
 	Amount string `json:"amount"` // tokens, such as 10.50; defaults to all that is left
 	Key    string `json:"key"`
+}
+
+// AssignRequest names the invoice that an order is to count toward.
+type AssignRequest struct {
+	Number string `json:"number"`
 }

@@ -21,7 +21,9 @@ type Order struct {
 	Decimals *uint8  `json:"decimals"`
 	Amount   string  `json:"amount"`    // token units
 	NoteHash *string `json:"note_hash"` // null without a note
-	NoteText *string `json:"note_text"` // null if the text has not arrived
+	NoteText *string `json:"note_text"` // the note or the transfer's memo; null if the text is unknown
+	// Paid is the time of the payment's QC or block. It is null while the order is waiting.
+	Paid *string `json:"paid_unix_micros"`
 	// Request is the payment request that the order pays. It is null if the note matches none, and while the order is
 	// waiting.
 	Request *orders.RequestDocument `json:"request"`
@@ -36,6 +38,8 @@ type Order struct {
 	Messages []OrderMessage `json:"messages"`
 	// Transfer is set only if the order arrived as an ordinary transfer.
 	Transfer *orders.Transfer `json:"transfer,omitempty"`
+	// Refunds lists the refunds of this one order. It is left out in lists.
+	Refunds []Refund `json:"refunds,omitzero"`
 }
 
 // OrderMessage is one message about an order. Attempts counts the failed deliveries of this run.
@@ -89,6 +93,9 @@ func OrdersOf(network *netfile.File, list ...orders.Order) []Order {
 		doc.Symbol, doc.Decimals = TokenOf(network, o.Asset)
 		if o.Note != (common.Hash{}) {
 			doc.NoteHash, doc.NoteText = new(o.Note.Hex()), document.OrNull(o.NoteText)
+		}
+		if !o.Time.IsZero() {
+			doc.Paid = new(document.Micros(o.Time))
 		}
 		if o.Match != nil {
 			doc.Request = o.Match.Document()

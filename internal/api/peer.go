@@ -183,22 +183,26 @@ type AskRequest struct {
 
 // PaymentRequest is a stored payment request.
 type PaymentRequest struct {
-	Schema   string   `json:"schema"`
-	URI      string   `json:"uri"`
-	Link     *string  `json:"link"`    // checkout page; null unless client.page is set
-	Network  string   `json:"network"` // digest of the network file
-	Payee    string   `json:"payee"`
-	Asset    string   `json:"asset"`
-	Symbol   *string  `json:"symbol"`
-	Decimals *uint8   `json:"decimals"`
-	Amount   string   `json:"amount"`       // token units
-	Paid     string   `json:"paid"`         // sum of the accepted payments, in token units
-	InFull   bool     `json:"paid_in_full"` // Paid is at least Amount
+	Schema   string  `json:"schema"`
+	URI      string  `json:"uri"`
+	Link     *string `json:"link"`    // checkout page; null unless client.page is set
+	Network  string  `json:"network"` // digest of the network file
+	Payee    string  `json:"payee"`
+	Asset    string  `json:"asset"`
+	Symbol   *string `json:"symbol"`
+	Decimals *uint8  `json:"decimals"`
+	Amount   string  `json:"amount"`       // token units
+	Paid     string  `json:"paid"`         // sum of the accepted payments, in token units
+	InFull   bool    `json:"paid_in_full"` // nothing is open
+	// State, Refunded and Open are those of the request's [Invoice].
+	State    string   `json:"state"`
+	Refunded string   `json:"refunded"`
+	Open     string   `json:"open"`
 	Note     string   `json:"note"`
 	NoteHash string   `json:"note_hash"` // carried by the payment
 	Expires  *string  `json:"expires"`   // chain seconds; null for no expiry
 	Expired  bool     `json:"expired"`
-	Removed  bool     `json:"removed"` // payments are no longer matched to it
+	Removed  bool     `json:"removed"`
 	Peers    []string `json:"peers"`
 	Made     string   `json:"made_unix_micros"`
 }

@@ -86,6 +86,7 @@ var roleRoutes = map[p2p.Role][]string{
 	p2p.RoleClient: {
 		api.RouteBalance, api.RouteFinal, api.RouteAccounts, api.RouteResume, "POST " + api.RoutePayments, api.RouteNote, api.RouteRequests, api.RouteRequest,
 		api.RouteOrders, api.RouteOrder, api.RouteRedeliver, api.RouteExport, api.RouteInvoices, api.RouteInvoice, api.RouteRefunds,
+		api.RouteCatchUp, api.RouteRefundExcess, api.RouteRefundOrder, api.RouteOrderInvoice,
 	},
 }
 

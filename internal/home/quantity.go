@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/common/model"
 )
 
 // Duration is a duration in the config, such as 720h or 1h30m.
@@ -23,14 +25,22 @@ func (d Duration) String() string {
 	return text
 }
 
+// ParseDuration is [time.ParseDuration], and also accepts whole days, weeks and years of 365 days, such as 7d or 1d12h.
+func ParseDuration(text string) (time.Duration, error) {
+	if d, err := model.ParseDuration(text); err == nil {
+		return time.Duration(d), nil
+	}
+	return time.ParseDuration(text)
+}
+
 // MarshalText implements [encoding.TextMarshaler].
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (d *Duration) UnmarshalText(text []byte) error {
-	parsed, err := time.ParseDuration(string(text))
+	parsed, err := ParseDuration(string(text))
 	if err != nil {
-		return fmt.Errorf("%q is not a duration such as 720h or 30m", text)
+		return fmt.Errorf("%q is not a duration such as 720h, 30d or 30m", text)
 	}
 	*d = Duration(parsed)
 	return nil

@@ -14,6 +14,7 @@ func TestDurations(t *testing.T) {
 	}{
 		{"720h", 720 * time.Hour, "720h"}, {"1h30m", 90 * time.Minute, "1h30m"}, {"90m", 90 * time.Minute, "1h30m"},
 		{"10m", 10 * time.Minute, "10m"}, {"10h0m30s", 10*time.Hour + 30*time.Second, "10h0m30s"}, {"0", 0, "0s"},
+		{"7d", 168 * time.Hour, "168h"}, {"1d12h", 36 * time.Hour, "36h"}, {"1.5h", 90 * time.Minute, "1h30m"},
 	} {
 		var d Duration
 		if err := d.UnmarshalText([]byte(c.text)); err != nil || time.Duration(d) != c.want || d.String() != c.back {

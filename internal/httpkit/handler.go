@@ -186,7 +186,7 @@ func Unknown(mux *http.ServeMux) Handler {
 // MethodsOf returns the methods that mux serves for the request's path.
 func MethodsOf(mux *http.ServeMux, r *http.Request) []string {
 	var allowed []string
-	for _, method := range []string{http.MethodGet, http.MethodPost} {
+	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
 		other := r.Clone(r.Context())
 		other.Method = method
 		if _, pattern := mux.Handler(other); strings.HasPrefix(pattern, method+" ") {

@@ -31,7 +31,8 @@ func ParsePage(r *http.Request) (p Page, err error) {
 	return p, err
 }
 
-// ParsePeriod parses two optional dates. An empty one yields the zero time.
+// ParsePeriod parses two optional dates. An empty one yields the zero time. The end is exclusive, except that the same
+// calendar day on both sides selects that day.
 func ParsePeriod(from, to string) (since, until time.Time, err error) {
 	if from != "" {
 		if since, err = document.ParseMoment(from); err != nil {
@@ -42,6 +43,9 @@ func ParsePeriod(from, to string) (since, until time.Time, err error) {
 		if until, err = document.ParseMoment(to); err != nil {
 			return since, until, BadRequestf("until: %v", err)
 		}
+	}
+	if from == to && len(to) == len(time.DateOnly) {
+		until = until.AddDate(0, 0, 1)
 	}
 	return since, until, nil
 }

@@ -54,8 +54,11 @@ func (t Totals) State() State {
 // Kept returns the amount that was paid and not refunded.
 func (t Totals) Kept() uint256.Int { return sub(t.Paid, t.Refunded) }
 
+// Counted returns the paid amount that counts toward the requested one.
+func (t Totals) Counted() uint256.Int { return sub(t.Paid, t.Reopened) }
+
 // Open returns the amount that the payee has yet to receive.
-func (t Totals) Open() uint256.Int { return sub(t.Amount, sub(t.Paid, t.Reopened)) }
+func (t Totals) Open() uint256.Int { return sub(t.Amount, t.Counted()) }
 
 // Due returns the amount that a customer should be asked for: the open amount without the pending payments.
 func (t Totals) Due() uint256.Int { return sub(t.Open(), t.Pending) }

@@ -45,7 +45,8 @@ const (
 	ClientRequest        = 'r'  // note hash → payment request
 	ClientOldRequest     = 'R'  // creation time ‖ note hash → request that was evicted
 	ClientRemovedRequest = 'D'  // creation time ‖ note hash → request that was removed
-	ClientRefund         = 'F'  // note hash ‖ creation time of the request ‖ index → refund
+	ClientEndedRequest   = 'H'  // note hash → key of the newest evicted or removed request; without a hash, marks a complete index
+	ClientRefund         = 'F'  // note hash ‖ creation time of the request ‖ index → refund; tx id ‖ zero time for an order without one
 	ClientTransferCursor = "Xc" // position up to which transfers were read
 	ClientTransferPayee  = "Xa" // account → first unread block, or 0 if the cursor applies
 
@@ -56,6 +57,7 @@ const (
 	ClientPaid             = 'w'  // note hash ‖ asset → amount paid for a request
 	ClientRequestOrder     = 'T'  // note hash ‖ creation time of the request ‖ order number → tx id
 	ClientRequestOrderEnd  = 'K'  // order number up to which ClientRequestOrder is complete
+	ClientOrderLag         = 'J'  // bound on the time from a payment to its acceptance
 	ClientAwaitingTransfer = "Yw" // block ‖ log index → transfer in a lane whose payment is still unknown
 	ClientTransferOrder    = "Ys" // hash of a payment's effect → transfer that was booked in its place
 

@@ -10,7 +10,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
-	"github.com/allegro-p2p/allegro/internal/shell"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
@@ -38,9 +37,14 @@ var (
 	ErrTooManyRequests = fmt.Errorf("the limit of %d open payment requests is reached: remove paid ones, and give new ones an expiry", MaxRequests)
 	ErrNoInvoice       = errors.New("there is no such invoice")
 
-	ErrNotPaid       = errors.New("the invoice has no payment that could be refunded")
+	ErrRequestTooSmall = errors.New("the amount is below the network's minimum")
+
+	ErrBehind       = errors.New("the books are not up to date")
+	ErrPrunedBlocks = errors.New("the chain node has pruned blocks that the wallet missed")
+
+	ErrNotPaid       = errors.New("there is no payment that could be refunded")
 	ErrSeveralPayers = errors.New("several accounts have paid the invoice")
-	ErrNeedsAddress  = errors.New("the invoice was paid by an ordinary transfer, whose sender may be an exchange: ask the customer for a refund address")
+	ErrNeedsAddress  = errors.New("the money came by an ordinary transfer, whose sender may be an exchange: ask the customer for a refund address")
 	ErrRefundDiffers = errors.New("this refund was already made with a different payer, address, token or amount")
 
 	ErrNotePaid error = notePaidError{}
@@ -78,6 +82,17 @@ func (e *AmountError) Error() string {
 }
 func (e *AmountError) Unwrap() error { return e.Cause }
 
+// MinimumError is [ErrRequestTooSmall] with the minimum amount, in token units.
+type MinimumError struct {
+	Asset   common.Address
+	Minimum uint256.Int
+}
+
+func (e *MinimumError) Error() string {
+	return fmt.Sprintf("%v of %s units", ErrRequestTooSmall, e.Minimum.Dec())
+}
+func (e *MinimumError) Unwrap() error { return ErrRequestTooSmall }
+
 var (
 	errNoQC         = errors.New("the payment has no QC yet")
 	errNotWithdrawn = errors.New("the withdrawal has failed")
@@ -89,21 +104,21 @@ var (
 type contextError struct {
 	error
 	account common.Address
-	invoice string
+	show    string
 	payment fastpay.ID
 }
 
 func (e *contextError) Unwrap() error { return e.error }
 
-func withContext(err error, account common.Address, invoice string) error {
+func withContext(err error, account common.Address, show string) error {
 	if err == nil {
 		return nil
 	}
-	return &contextError{error: err, account: account, invoice: invoice}
+	return &contextError{error: err, account: account, show: show}
 }
 
-// reply is how one front end reports an error. A hint may contain {account}, {invoice} and {minimum}. The zero value
-// means that the front end cannot cause the error.
+// reply is how one front end reports an error. A hint may contain {account}, {minimum}, and {show} for the command that
+// shows the subject of a refund. The zero value means that the front end cannot cause the error.
 type reply struct {
 	status     int
 	code, hint string
@@ -111,7 +126,7 @@ type reply struct {
 
 const (
 	requestsHint = "allegro request list shows the requests, and allegro request remove NOTE removes one"
-	invoiceHint  = "allegro invoices show {invoice} lists the payments and refunds"
+	invoiceHint  = "allegro {show} lists the payments and refunds"
 	sameKeyHint  = "repeat the request with the same key"
 	newKeyHint   = "repeat the original request, or use a new key for a new payment"
 )
@@ -161,6 +176,13 @@ var replies = []struct {
 	{ErrTooManyRequests,
 		reply{409, api.CodeUsage, requestsHint},
 		reply{409, "TOO_MANY_INVOICES", "give invoices a shorter expires_in_seconds"}},
+	{ErrRequestTooSmall, reply{400, api.CodeUsage, ""}, reply{400, httpkit.BadRequest, ""}},
+	{ErrPrunedBlocks,
+		reply{503, api.CodeBehind, "start the peer once with a chain.rpc that keeps all receipts"},
+		reply{503, "CATCHING_UP", "start the wallet once with a chain.rpc that keeps all receipts"}},
+	{ErrBehind,
+		reply{503, api.CodeBehind, "allegro doctor checks the chain node and the validators"},
+		reply{503, "CATCHING_UP", "try again later; allegro doctor shows what the wallet is waiting for"}},
 	{ErrNoInvoice,
 		reply{404, api.CodeNotFound, "allegro invoices list shows all invoices"},
 		reply{404, httpkit.NotFound, "the number must be percent-encoded in the path"}},
@@ -184,6 +206,7 @@ var replies = []struct {
 	{orders.ErrUnknown,
 		reply{404, api.CodeNotFound, "allegro orders list shows the stored orders; allegro tx show also finds payments to other accounts"},
 		reply{404, httpkit.NotFound, ""}},
+	{orders.ErrNotAssignable, reply{409, api.CodeUsage, ""}, reply{409, "NOT_ASSIGNABLE", ""}},
 	{orders.ErrNobody, reply{409, api.CodeUsage, ""}, reply{}},
 }
 
@@ -196,7 +219,7 @@ func repliesTo(err error) (socket, http reply) {
 		}
 	}
 	if c, ok := errors.AsType[*contextError](err); ok {
-		fill := strings.NewReplacer("{account}", c.account.Hex(), "{invoice}", shell.Word(c.invoice)).Replace
+		fill := strings.NewReplacer("{account}", c.account.Hex(), "{show}", c.show).Replace
 		socket.hint, http.hint = fill(socket.hint), fill(http.hint)
 	}
 	return socket, http
@@ -210,6 +233,11 @@ func socketError(err error, network *netfile.File) error {
 		return err
 	}
 	out := &api.Error{Status: r.status, Code: r.code, Message: err.Error(), Hint: r.hint}
+	if e, ok := errors.AsType[*MinimumError](err); ok {
+		if asset, listed := network.AssetByAddress(e.Asset); listed {
+			out.Message = fmt.Sprintf("%v of %s %s", ErrRequestTooSmall, netfile.FormatAmount(e.Minimum, asset.Decimals), asset.Symbol)
+		}
+	}
 	if e, ok := errors.AsType[*AmountError](err); ok {
 		if asset, listed := network.AssetByAddress(e.Asset); listed {
 			out.Message = fmt.Sprintf("%v: %s %s are left", e.Cause, netfile.FormatAmount(e.Left, asset.Decimals), asset.Symbol)

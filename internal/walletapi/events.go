@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
@@ -128,18 +127,13 @@ func (f *feed) write(out *httpkit.Stream, e *orders.Event) error {
 	if e.Order.Match == nil || !slices.Contains(f.types, eventInvoice) {
 		return nil
 	}
-	// The number may have been reused since the order was accepted.
-	inv, _, err := f.wallet.FindInvoice(e.Order.Match.Note, e.Order.Messages[0].At.Add(time.Microsecond))
-	if errors.Is(err, ErrNoInvoice) { // the clock was set back between the invoice and the order
-		inv, _, err = f.wallet.FindInvoice(e.Order.Match.Note, time.Time{})
-	}
+	inv, err := f.wallet.FindInvoiceOf(&e.Order)
 	if errors.Is(err, ErrNoInvoice) {
 		return nil // an earlier version has pruned the invoice
 	}
 	if err != nil {
 		return err
 	}
-	inv.Orders, inv.Refunds = nil, nil
 	data, err := json.Marshal(inv)
 	if err == nil {
 		out.Event(f.at.String(), eventInvoice, data)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -86,9 +85,9 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 		mux.Handle(method+" "+basePath+path, h.require(need, h.kit.HandleWithin(timeout, httpkit.WithQuery(parameters, mapped))))
 	}
 	route("POST", "/invoices", invoiceAccess, h.postInvoice)
-	route("GET", "/invoices", invoiceAccess, h.listInvoices(viaHTTP), "limit", "cursor", "since", "until", "state")
-	route("GET", "/invoices/{number}", invoiceAccess, h.showInvoice, "until")
-	route("POST", "/invoices/{number}/refunds", payAccess, h.withWait(h.postRefund), "wait", "timeout_ms", "until")
+	route("GET", "/invoices", invoiceAccess, h.withBooks(h.listInvoices(viaHTTP)), "limit", "cursor", "since", "until", "state")
+	route("GET", "/invoices/{number}", invoiceAccess, h.withBooks(h.showInvoice), "until")
+	route("POST", "/invoices/{number}/refunds", payAccess, h.withBooks(h.withWait(h.postRefund)), "wait", "timeout_ms", "until")
 	route("POST", "/payments", payAccess, h.withWait(h.postPayment), "wait", "timeout_ms")
 	route("GET", "/payments/{id}", payAccess, h.withWait(h.findPayment), "wait", "timeout_ms")
 	route("GET", "/payments/{id}/qc", payAccess, h.showQC, "wait", "timeout_ms")
@@ -100,8 +99,12 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 	route("GET", "/accounts", payAccess, h.listAccounts)
 	route("POST", "/accounts", payAccess, h.postAccount)
 	route("GET", "/daily-limit", payAccess, h.showLimit)
-	route("GET", "/orders", payAccess, h.listOrders(viaHTTP), "limit", "cursor", "since", "until", "state", "payee")
-	route("GET", "/orders/{id}", payAccess, control.WithID(h.showOrder))
+	route("GET", "/orders", payAccess, h.withBooks(h.listOrders(viaHTTP)), "limit", "cursor", "since", "until", "time", "state", "payee")
+	route("GET", "/orders/{id}", payAccess, h.withBooks(control.WithID(h.showOrder)))
+	route("POST", "/orders/{id}/refunds", payAccess, h.withBooks(h.withWait(h.postRefund)), "wait", "timeout_ms")
+	route("POST", "/orders/{id}/invoice", payAccess, h.withBooks(control.WithID(h.assignOrder)))
+	route("DELETE", "/orders/{id}/invoice", payAccess, h.withBooks(control.WithID(h.unassignOrder)))
+	mux.Handle("GET "+basePath+"/orders.csv", h.require(payAccess, h.kit.Bounded(http.HandlerFunc(h.serveExport))))
 	mux.Handle("GET "+basePath+"/events", h.require(invoiceAccess, h.kit.Events(h.openFeed)))
 	for _, at := range []string{"", basePath} {
 		mux.Handle("GET "+at+"/openapi.yaml", h.kit.Bounded(httpkit.OpenAPIAt(at, openAPI)))
@@ -110,7 +113,33 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 	return h.kit.Serve(ctx, listener, mux)
 }
 
-func (h *httpAPI) postInvoice(_ context.Context, r *http.Request) (any, error) {
+// withBooks delays a handler until the books have caught up after the start.
+func (h *httpAPI) withBooks(handle httpkit.Handler) httpkit.Handler {
+	return func(ctx context.Context, r *http.Request) (any, error) {
+		if err := h.awaitBooks(ctx); err != nil {
+			return nil, err
+		}
+		return handle(ctx, r)
+	}
+}
+
+// serveExport exports the books, provided that they agree with the chain.
+func (h *httpAPI) serveExport(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), catchUpWait)
+	defer cancel()
+	err := httpkit.CheckQuery(r, []string{"since", "until", "payee", "decimal_comma"})
+	if err == nil {
+		err = h.wallet.CatchUp(ctx)
+	}
+	if err == nil {
+		err = h.export(w, r)
+	}
+	if err != nil {
+		h.kit.WriteError(w, httpError(err))
+	}
+}
+
+func (h *httpAPI) postInvoice(ctx context.Context, r *http.Request) (any, error) {
 	in, now := requestInput{Life: defaultInvoiceLife}, h.server.Peer.Now()
 	if err := httpkit.Read(r, &in); err != nil {
 		return nil, err
@@ -123,7 +152,7 @@ func (h *httpAPI) postInvoice(_ context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	// A new invoice for an expired number must not hide the payments of the old one.
-	if earlier, _, err := h.invoice(in.Number, ""); err != nil && !errors.Is(err, ErrNoInvoice) {
+	if earlier, err := h.previousInvoice(ctx, in.Number); err != nil {
 		return nil, err
 	} else if len(earlier.Orders) > 0 {
 		return nil, ErrNotePaid
@@ -241,6 +270,9 @@ func (h *httpAPI) postPayment(ctx context.Context, r *http.Request) (id fastpay.
 func (h *httpAPI) postRefund(ctx context.Context, r *http.Request) (id fastpay.ID, before bool, err error) {
 	in := refundInput{number: r.PathValue("number"), until: r.URL.Query().Get("until")}
 	if err := httpkit.ReadWithoutNulls(r, &in); err != nil {
+		return id, false, err
+	}
+	if in.order, err = orderInPath(r); err != nil {
 		return id, false, err
 	}
 	if in.key, err = httpkit.IdempotencyKey(r); in.key == "" {

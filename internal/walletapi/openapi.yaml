@@ -13,6 +13,9 @@ info:
 
     A request without a token gets 401 UNAUTHORIZED, and one with an insufficient token gets 403 FORBIDDEN. A `Host` header
     must be an IP address, localhost or a name in api.hosts. Web pages cannot use this API.
+
+    After a start, requests about invoices and orders wait until the books have caught up with the chain. If that takes more
+    than ten seconds, they get 503 CATCHING_UP.
 servers:
   - url: /
 security: [{payToken: []}]
@@ -271,12 +274,31 @@ paths:
         - {$ref: '#/components/parameters/Cursor'}
         - {$ref: '#/components/parameters/SinceDate'}
         - {$ref: '#/components/parameters/UntilDate'}
+        - {$ref: '#/components/parameters/OrderTime'}
         - {$ref: '#/components/parameters/OrderState'}
         - {$ref: '#/components/parameters/Payee'}
       responses:
         '200':
           description: A page.
           content: {application/json: {schema: {$ref: '#/components/schemas/Orders'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/orders.csv:
+    get:
+      operationId: exportOrders
+      tags: [orders]
+      summary: Exports the orders and refunds, as allegro orders export does
+      description: |
+        The period applies to the time of payment. The error is 503 CATCHING_UP unless the books agree with the chain. The
+        connection is broken after 25 seconds, so export a long history in several periods.
+      parameters:
+        - {$ref: '#/components/parameters/SinceDate'}
+        - {$ref: '#/components/parameters/UntilDate'}
+        - {$ref: '#/components/parameters/Payee'}
+        - {name: decimal_comma, in: query, description: 'Use decimal commas and semicolons', schema: {type: boolean}}
+      responses:
+        '200':
+          description: The rows, oldest first.
+          content: {text/csv: {schema: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/orders/{id}:
     get:
@@ -288,6 +310,55 @@ paths:
       responses:
         '200':
           description: The current state of the order.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/orders/{id}/refunds:
+    post:
+      operationId: refundOrder
+      tags: [payments]
+      summary: Refunds one order, with or without an invoice
+      description: |
+        Waits for the order to become final. The errors are those of an invoice's refund.
+      parameters:
+        - {$ref: '#/components/parameters/ID'}
+        - {$ref: '#/components/parameters/RefundKey'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/TimeoutMS'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RefundRequest'}}}
+      responses:
+        '200':
+          description: The payment, which has been stored durably. Its stage shows its progress.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Payment'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/orders/{id}/invoice:
+    post:
+      operationId: assignOrder
+      tags: [orders]
+      summary: Counts an order toward an invoice that it has missed
+      description: |
+        An order that belongs to another invoice moves. The error is 409 NOT_ASSIGNABLE if it has been refunded, is still
+        waiting, or has paid another account.
+      parameters:
+        - {$ref: '#/components/parameters/ID'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/AssignRequest'}}}
+      responses:
+        '200':
+          description: The order with its new verdict, which has been stored durably.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: unassignOrder
+      tags: [orders]
+      summary: Removes an order from its invoice
+      parameters:
+        - {$ref: '#/components/parameters/ID'}
+      responses:
+        '200':
+          description: The order, which has been stored durably.
           content: {application/json: {schema: {$ref: '#/components/schemas/Order'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/events:
@@ -341,8 +412,9 @@ components:
     Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 200, default: 50}}
     Cursor: {name: cursor, in: query, description: 'next_cursor of the previous page', schema: {type: string}}
     SinceDate: {name: since, in: query, description: 'Earliest time of creation or acceptance: a date in UTC, or a date and time with its zone', schema: {type: string}}
-    UntilDate: {name: until, in: query, description: 'Only entries that were created or accepted before this time', schema: {type: string}}
+    UntilDate: {name: until, in: query, description: 'Only entries that were created or accepted before this time. The same date as since selects that day', schema: {type: string}}
     InvoiceState: {name: state, in: query, schema: {$ref: '#/components/schemas/InvoiceState'}}
+    OrderTime: {name: time, in: query, description: 'The time of an order that since and until apply to. After an outage, acceptance can be much later than payment', schema: {type: string, enum: [accepted, paid], default: accepted}}
     OrderState: {name: state, in: query, schema: {$ref: '#/components/schemas/OrderState'}}
     Payee: {name: payee, in: query, schema: {$ref: '#/components/schemas/Address'}}
     Account: {name: account, in: query, schema: {$ref: '#/components/schemas/Address'}}
@@ -355,7 +427,7 @@ components:
     Since: {name: since, in: query, description: 'Id of the last event received; 0-0 for all events', schema: {type: string}}
     LastEventID: {name: Last-Event-ID, in: header, description: 'Same as since, and takes precedence over it', schema: {type: string}}
     PayKey: {name: Idempotency-Key, in: header, description: 'Unique key for this payment, 1 to 128 bytes of printable ASCII. Optional only for a payment request, which then serves as its own key', schema: {type: string}}
-    RefundKey: {name: Idempotency-Key, in: header, required: true, description: 'Key that is unique among the refunds of this invoice', schema: {type: string}}
+    RefundKey: {name: Idempotency-Key, in: header, required: true, description: 'Key that is unique among the refunds of the invoice, or of the order if it has none', schema: {type: string}}
   responses:
     Error:
       description: The request was rejected or failed.
@@ -378,7 +450,7 @@ components:
     Invoice:
       type: object
       additionalProperties: false
-      required: [schema, number, state, uri, link, payee, asset, symbol, decimals, amount, paid, refunded, open, made_unix_micros, expires, removed]
+      required: [schema, number, state, uri, link, payee, asset, symbol, decimals, amount, paid, refunded, open, excess, made_unix_micros, expires, removed]
       properties:
         schema: {const: allegro.invoice/v1}
         number: {type: string}
@@ -393,6 +465,7 @@ components:
         paid: {$ref: '#/components/schemas/Decimal'}
         refunded: {$ref: '#/components/schemas/Decimal'}
         open: {$ref: '#/components/schemas/Decimal'}
+        excess: {$ref: '#/components/schemas/Decimal', description: 'Paid beyond the amount and not refunded'}
         made_unix_micros: {$ref: '#/components/schemas/Decimal'}
         expires: {$ref: '#/components/schemas/DecimalOrNull', description: 'Chain seconds; null for never'}
         removed: {type: boolean}
@@ -417,7 +490,7 @@ components:
     Order:
       type: object
       additionalProperties: false
-      required: [schema, tx_id, payer, payee, asset, symbol, decimals, amount, note_hash, request, state, stage, at, rule, reason, messages, note_text]
+      required: [schema, tx_id, payer, payee, asset, symbol, decimals, amount, note_hash, request, state, stage, at, rule, reason, messages, note_text, paid_unix_micros]
       properties:
         schema: {const: allegro.order_state/v1}
         tx_id: {$ref: '#/components/schemas/Hash'}
@@ -436,7 +509,9 @@ components:
         reason: {type: string}
         messages: {type: array, items: {$ref: '#/components/schemas/OrderMessage'}}
         transfer: {$ref: '#/components/schemas/Transfer', description: 'Present only if the order arrived as an ordinary transfer on the chain'}
-        note_text: {$ref: '#/components/schemas/TextOrNull', description: 'The payer''s note; null if its text has not arrived'}
+        note_text: {$ref: '#/components/schemas/TextOrNull', description: 'The payer''s note or the transfer''s memo; null if its text is unknown'}
+        paid_unix_micros: {$ref: '#/components/schemas/DecimalOrNull', description: 'Time of the payment''s QC or block; null while the order is waiting'}
+        refunds: {type: array, items: {$ref: '#/components/schemas/Refund'}, description: 'The refunds of this one order; left out in lists'}
     Match:
       type: object
       additionalProperties: false
@@ -446,7 +521,8 @@ components:
         amount: {$ref: '#/components/schemas/Decimal'}
         paid_before: {$ref: '#/components/schemas/Decimal'}
         verdict: {enum: [exact, under, over, double, wrong_asset]}
-        late: {type: boolean}
+        late: {type: boolean, description: 'It was paid after the invoice had expired'}
+        removed: {const: true, description: 'The invoice had been removed. Messages then have no request'}
     OrderMessage:
       type: object
       additionalProperties: false
@@ -478,6 +554,7 @@ components:
         reason: {type: string}
         height: {$ref: '#/components/schemas/Decimal'}
         unix_micros: {$ref: '#/components/schemas/Decimal'}
+        paid_unix_micros: {$ref: '#/components/schemas/Decimal', description: 'Time of the payment''s QC or block; absent in messages of older versions'}
         qc: {oneOf: [{$ref: '#/components/schemas/QCFile'}, {type: 'null'}]}
         transfer: {$ref: '#/components/schemas/Transfer', description: 'Present only if the order arrived as an ordinary transfer on the chain'}
         note_text: {type: string, description: 'The payer''s note, if its text had arrived when the message was created'}
@@ -508,13 +585,21 @@ components:
         amount: {$ref: '#/components/schemas/Decimal', description: 'By default the whole refundable amount'}
         asset: {type: string, description: 'Address or symbol; by default the invoice''s'}
         payer: {$ref: '#/components/schemas/Address', description: 'The payer to refund; required if several accounts have paid'}
-        to: {$ref: '#/components/schemas/Address', description: 'Destination, by default the payer; required if the invoice was paid by an ordinary transfer'}
+        to: {$ref: '#/components/schemas/Address', description: 'Destination, by default the payer; required if the money came by an ordinary transfer'}
+        excess: {type: boolean, description: 'Refund only what was paid beyond the invoice''s amount, by default to the last payer. Leave out amount'}
+    AssignRequest:
+      type: object
+      additionalProperties: false
+      required: [number]
+      properties:
+        number: {type: string, description: 'The number of the invoice'}
     Refund:
       type: object
       additionalProperties: false
       required: [tx_id, key, payer, to, asset, symbol, decimals, amount, state, stage, made_unix_micros]
       properties:
         tx_id: {$ref: '#/components/schemas/Hash'}
+        order_tx_id: {$ref: '#/components/schemas/Hash', description: 'Present only in the refund of one order'}
         key: {$ref: '#/components/schemas/TextOrNull'}
         payer: {$ref: '#/components/schemas/Address'}
         to: {$ref: '#/components/schemas/Address'}

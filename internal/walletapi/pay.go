@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/client/vault"
@@ -143,51 +142,6 @@ func (s *service) submit(ctx context.Context, via frontEnd, o planner.Order, key
 	}
 	id, err = s.wallet.Pay(ctx, o)
 	return id, false, err
-}
-
-// RefundOrder has the fields of client.RefundOrder.
-type RefundOrder struct {
-	Invoice          string
-	Until            time.Time
-	Payer, To, Asset common.Address
-	Amount           *uint256.Int
-	Key              string
-}
-
-// refundInput is a refund as a front end received it. The exported fields are the HTTP API's request body.
-type refundInput struct {
-	Amount *string `json:"amount"`
-	Asset  *string `json:"asset"`
-	Payer  *string `json:"payer"`
-	To     *string `json:"to"`
-
-	number, until string // select the invoice
-	key           string
-}
-
-// refund pays back money that was received for an invoice. before reports that an earlier call has made the refund.
-func (s *service) refund(ctx context.Context, via frontEnd, in *refundInput) (id fastpay.ID, before bool, err error) {
-	inv, created, err := s.invoice(in.number, in.until)
-	if err != nil {
-		return id, false, err
-	}
-	asset, err := optionalAsset(in.Asset, inv.Asset)
-	if err != nil {
-		return id, false, err
-	}
-	// Until pins this invoice, in case its number is reused while the refund waits.
-	o := RefundOrder{Invoice: inv.Number, Until: created.Add(time.Microsecond), Key: in.key}
-	if o.Asset, o.Amount, err = s.money(via, asset, in.Amount); err != nil {
-		return id, false, err
-	}
-	if o.Payer, err = optionalAddress("payer", in.Payer); err != nil {
-		return id, false, err
-	}
-	if o.To, err = optionalAddress("to", in.To); err != nil {
-		return id, false, err
-	}
-	id, before, err = s.wallet.MakeRefund(ctx, o, via.limited)
-	return id, before, withContext(err, common.HexToAddress(inv.Payee), inv.Number)
 }
 
 // describe describes a payment that the wallet has made. If its record is gone, an earlier call made it long ago.

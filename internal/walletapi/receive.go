@@ -3,6 +3,7 @@ package walletapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -44,6 +45,41 @@ func (s *service) newRequest(via frontEnd, in *requestInput, now time.Time) (r r
 	return r, invalid(err)
 }
 
+// catchUpWait limits how long a request waits for the books after a start.
+const catchUpWait = 10 * time.Second
+
+// awaitBooks waits until the books have caught up with the chain once in this run. From then on they follow it, and the
+// health conditions report any gap.
+func (s *service) awaitBooks(ctx context.Context) error {
+	if s.caughtUp.Load() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpWait)
+	defer cancel()
+	if err := s.wallet.CatchUp(ctx); err != nil && !errors.Is(err, ErrPrunedBlocks) {
+		return err
+	}
+	s.caughtUp.Store(true)
+	return nil
+}
+
+// previousInvoice returns the invoice that a new one with a number would replace, or the zero value. If that can end,
+// it first waits for the books, because unread payments would count toward the new invoice.
+func (s *service) previousInvoice(ctx context.Context, number string) (api.Invoice, error) {
+	doc, _, err := s.invoice(number, "")
+	if errors.Is(err, ErrNoInvoice) {
+		return api.Invoice{}, nil
+	}
+	if err != nil || doc.Expires == nil && !doc.Removed {
+		return doc, err
+	}
+	if err := s.awaitBooks(ctx); err != nil {
+		return doc, err
+	}
+	doc, _, err = s.invoice(number, "")
+	return doc, err
+}
+
 // invoice returns the newest invoice with a number that was created before the optional date until.
 func (s *service) invoice(number, until string) (doc api.Invoice, created time.Time, err error) {
 	_, bound, err := httpkit.ParsePeriod("", until)
@@ -71,6 +107,12 @@ func (s *service) listOrders(via frontEnd) httpkit.Handler {
 			return nil, err
 		}
 		q, f := r.URL.Query(), orders.Filter{Since: p.Since, Until: p.Until, Limit: p.Limit, Before: p.Before}
+		switch by := cmp.Or(q.Get("time"), via.orderTime); by {
+		case "paid", "accepted":
+			f.ByPayment = by == "paid"
+		default:
+			return nil, httpkit.BadRequestf("time %q must be paid or accepted", by)
+		}
 		if f.Payee, err = optionalAddress("payee", document.OrNull(q.Get("payee"))); err != nil {
 			return nil, err
 		}
@@ -82,10 +124,55 @@ func (s *service) listOrders(via frontEnd) httpkit.Handler {
 	}
 }
 
-func (s *service) showOrder(_ context.Context, _ *http.Request, id fastpay.ID) (any, error) {
+// order returns an order with its refunds.
+func (s *service) order(id fastpay.ID) (doc api.Order, err error) {
 	o, known, err := s.wallet.Orders().Show(id)
 	if !known {
-		return nil, cmp.Or(err, fmt.Errorf("%w: %s", orders.ErrUnknown, id))
+		return doc, cmp.Or(err, fmt.Errorf("%w: %s", orders.ErrUnknown, id))
 	}
-	return api.OrdersOf(s.server.File, o)[0], nil
+	doc = api.OrdersOf(s.server.File, o)[0]
+	doc.Refunds, err = s.wallet.FindRefundsOf(id)
+	return doc, err
+}
+
+func (s *service) showOrder(_ context.Context, _ *http.Request, id fastpay.ID) (any, error) {
+	return s.order(id)
+}
+
+// assignOrder makes an order count toward the invoice in the request's body.
+func (s *service) assignOrder(ctx context.Context, r *http.Request, id fastpay.ID) (any, error) {
+	var in api.AssignRequest
+	if err := httpkit.ReadWithoutNulls(r, &in); err != nil {
+		return nil, err
+	}
+	if err := s.wallet.AssignOrder(ctx, id, in.Number); err != nil {
+		return nil, err
+	}
+	return s.order(id)
+}
+
+func (s *service) unassignOrder(ctx context.Context, _ *http.Request, id fastpay.ID) (any, error) {
+	if err := s.wallet.UnassignOrder(ctx, id); err != nil {
+		return nil, err
+	}
+	return s.order(id)
+}
+
+// export streams the orders and refunds as CSV.
+func (s *service) export(w http.ResponseWriter, r *http.Request) error {
+	q := r.URL.Query()
+	since, until, err := httpkit.ParsePeriod(q.Get("since"), q.Get("until"))
+	if err != nil {
+		return err
+	}
+	account, err := optionalAddress("payee", document.OrNull(q.Get("payee")))
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	if err := s.wallet.ExportCSV(w, since, until, account, q.Get("decimal_comma") == "true"); err != nil {
+		logger.Infow("an export of orders was interrupted", "error", err)
+		panic(http.ErrAbortHandler) // breaks the connection, so that the reader knows that the file is incomplete
+	}
+	return nil
 }

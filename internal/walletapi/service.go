@@ -12,6 +12,7 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/notes"
@@ -48,6 +49,9 @@ type Wallet interface {
 	NewRequestTo(account, asset common.Address, amount uint256.Int, note string, expires uint64) (request.Request, error)
 	NoteDelivery(ctx context.Context, id fastpay.ID) (notes.Delivery, error)
 	Orders() *orders.Book
+	CatchUp(ctx context.Context) error
+	AssignOrder(ctx context.Context, order fastpay.ID, number string) error
+	UnassignOrder(ctx context.Context, order fastpay.ID) error
 
 	Books
 }
@@ -66,6 +70,9 @@ type Books interface {
 
 	// FindInvoice returns an invoice with its orders and refunds, and its creation time.
 	FindInvoice(number string, until time.Time) (doc api.Invoice, created time.Time, err error)
+	// FindInvoiceOf returns an order's invoice, without its orders and refunds.
+	FindInvoiceOf(o *orders.Order) (api.Invoice, error)
+	FindRefundsOf(order fastpay.ID) ([]api.Refund, error)
 	// ListInvoices returns invoices without their orders and refunds. An empty state selects all.
 	ListInvoices(p httpkit.Page, state string) (page []api.Invoice, next uint64, err error)
 	ExportCSV(out io.Writer, since, until time.Time, account common.Address, decimalComma bool) error
@@ -86,12 +93,14 @@ type Books interface {
 type service struct {
 	server *control.Server
 	wallet Wallet
+
+	caughtUp atomic.Bool // see awaitBooks
 }
 
 // Attach makes a wallet the role of a server. It enables the HTTP API if api.listen is set, unless the server runs for
 // one command only.
 func Attach(server *control.Server, wallet Wallet) error {
-	s := &service{server, wallet}
+	s := &service{server: server, wallet: wallet}
 	role := control.Role{Role: wallet, Wallet: wallet, Routes: socketAPI{s}.routes, Describe: describePaying}
 	if server.Home.Config().ServesAPI() && !server.Options.Momentary {
 		h, err := newHTTPAPI(s)

@@ -36,7 +36,14 @@ func (s socketAPI) routes(m *control.Mux) {
 	route("POST", api.RouteResume, control.WithBody(s.resume))
 	route("POST", api.RoutePayments, control.WithTimeout(control.WithBody(s.postPayment)))
 	route("GET", api.RouteNote, control.WithTimeout(control.WithID(s.showNoteDelivery)))
-	route("POST", api.RouteRefunds, control.WithBody(s.postRefund))
+	route("POST", api.RouteRefunds, s.postRefund(false))
+	route("POST", api.RouteRefundExcess, s.postRefund(true))
+	route("POST", api.RouteRefundOrder, s.postRefund(false))
+	route("POST", api.RouteOrderInvoice, control.WithID(s.assignOrder))
+	route("DELETE", api.RouteOrderInvoice, control.WithID(s.unassignOrder))
+	route("GET", api.RouteCatchUp, control.WithTimeout(func(ctx context.Context, _ *http.Request) (any, error) {
+		return struct{}{}, s.wallet.CatchUp(ctx)
+	}))
 	route("GET", api.RouteRequests, s.listRequests)
 	route("POST", api.RouteRequests, control.WithBody(s.postRequest))
 	route("GET", api.RouteRequest, s.showOrRemoveRequest)
@@ -113,11 +120,24 @@ func (s socketAPI) postPayment(ctx context.Context, req *api.PayRequest) (any, e
 	return api.Paid{Payment: doc, Before: before}, err
 }
 
-func (s socketAPI) postRefund(ctx context.Context, req *api.RefundRequest) (any, error) {
-	id, before, err := s.refund(ctx, viaSocket, &refundInput{
-		Amount: document.OrNull(req.Amount), Asset: document.OrNull(req.Asset), Payer: document.OrNull(req.Payer), To: document.OrNull(req.To),
-		number: req.Number, until: req.Until, key: req.Key,
-	})
+// postRefund returns the handler that refunds an invoice, or the order in the request's path.
+func (s socketAPI) postRefund(excess bool) httpkit.Handler {
+	return func(ctx context.Context, r *http.Request) (any, error) {
+		order, err := orderInPath(r)
+		if err != nil {
+			return nil, err
+		}
+		return control.WithBody(func(ctx context.Context, req *api.RefundRequest) (any, error) {
+			return s.sendRefund(ctx, &refundInput{
+				Amount: document.OrNull(req.Amount), Asset: document.OrNull(req.Asset), Payer: document.OrNull(req.Payer), To: document.OrNull(req.To),
+				Excess: excess, number: req.Number, until: req.Until, order: order, key: req.Key,
+			})
+		})(ctx, r)
+	}
+}
+
+func (s socketAPI) sendRefund(ctx context.Context, in *refundInput) (any, error) {
+	id, before, err := s.refund(ctx, viaSocket, in)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +154,7 @@ func (s socketAPI) showNoteDelivery(ctx context.Context, _ *http.Request, id fas
 }
 
 // postRequest creates a payment request. It is on disk before the caller sees it.
-func (s socketAPI) postRequest(_ context.Context, req *api.AskRequest) (any, error) {
+func (s socketAPI) postRequest(ctx context.Context, req *api.AskRequest) (any, error) {
 	life, err := strconv.ParseUint(req.Seconds, 10, 32)
 	if err != nil {
 		return nil, httpkit.BadRequestf("seconds %q must be a whole number below 2^32", req.Seconds)
@@ -142,6 +162,9 @@ func (s socketAPI) postRequest(_ context.Context, req *api.AskRequest) (any, err
 	in := requestInput{Number: req.Note, Amount: req.Amount, Asset: req.Asset, Payee: document.OrNull(req.Payee), Life: uint32(life)}
 	now := s.server.Peer.Now()
 	r, err := s.newRequest(viaSocket, &in, now)
+	if err == nil {
+		_, err = s.previousInvoice(ctx, in.Number)
+	}
 	if err == nil {
 		err = s.wallet.AddRequest(r, now)
 	}
@@ -201,23 +224,4 @@ func (s socketAPI) redeliverAll(ctx context.Context, req *api.RedeliverRequest) 
 	}
 	n, err := s.wallet.Orders().RedeliverAll(ctx, orders.Redelivery{Since: since, Until: until, Taken: req.Taken})
 	return api.Redelivered{Schema: api.RedeliveredSchema, Messages: n}, err
-}
-
-// export streams the orders and refunds as CSV.
-func (s socketAPI) export(w http.ResponseWriter, r *http.Request) error {
-	q := r.URL.Query()
-	since, until, err := httpkit.ParsePeriod(q.Get("since"), q.Get("until"))
-	if err != nil {
-		return err
-	}
-	account, err := optionalAddress("payee", document.OrNull(q.Get("payee")))
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	if err := s.wallet.ExportCSV(w, since, until, account, q.Get("decimal_comma") == "true"); err != nil {
-		logger.Infow("an export of orders was interrupted", "error", err)
-		panic(http.ErrAbortHandler) // breaks the connection, so that the reader knows that the file is incomplete
-	}
-	return nil
 }

@@ -100,8 +100,8 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	n.payers = make([]*payer, cfg.Accounts)
 	for i, p := range clients {
 		// Consecutive accounts belong to different peers, so that the payee's peer has to verify each payment. A
-		// listener is notified only of payments to its wallet's first account.
-		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address(), notified: cfg.Tell}
+		// listener is notified only of payments to its wallet's first account, and only if another wallet pays.
+		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address(), notified: cfg.Tell && len(clients) > 1}
 		for j, key := range network.MoreKeys(p.Name) {
 			n.payers[i+(j+1)*len(clients)] = &payer{peer: p.Name, wallet: p.Client, address: crypto.PubkeyToAddress(key.PublicKey)}
 		}

@@ -18,7 +18,6 @@ type (
 	ActionFunc      = urfave.ActionFunc
 	Flag            = urfave.Flag
 	BoolFlag        = urfave.BoolFlag
-	DurationFlag    = urfave.DurationFlag
 	IntFlag         = urfave.IntFlag
 	StringFlag      = urfave.StringFlag
 	StringSliceFlag = urfave.StringSliceFlag

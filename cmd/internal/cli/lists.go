@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"net/url"
+
+	"github.com/allegro-p2p/allegro/internal/httpkit"
 )
 
 // ListFlags returns the flags of a list command: the given filters, the period, paging, --home and --output. limit is
@@ -19,8 +22,16 @@ func ListFlags(limit int, filters ...Flag) []Flag {
 func PeriodFlags() []Flag {
 	return []Flag{
 		&StringFlag{Name: "since", Usage: "only entries from `DATE` on, such as 2026-12-24 (UTC) or 2026-12-24T18:30:00+01:00"},
-		&StringFlag{Name: "until", Usage: "only entries before `DATE`"},
+		&StringFlag{Name: "until", Usage: "only entries before `DATE`; the same day as --since selects that day", Action: noteEmptyPeriod},
 	}
+}
+
+// noteEmptyPeriod explains a period that cannot contain any entry. The peer reports malformed dates.
+func noteEmptyPeriod(_ context.Context, cmd *Command, to string) error {
+	if since, until, err := httpkit.ParsePeriod(cmd.String("since"), to); err == nil && to != "" && !since.Before(until) {
+		Note(cmd, "the period is empty: --until is exclusive and must be after --since")
+	}
+	return nil
 }
 
 // ListQuery returns the query for the paging and period flags of [ListFlags] and for the named filters.

@@ -34,7 +34,7 @@ func usageError(ctx context.Context, cmd *Command, err error, _ bool) error {
 		hint = didYouMean(closestFlag(cmd, strings.TrimLeft(given, "-")), hint)
 	}
 	if strings.Contains(err.Error(), ": time: ") { // time.ParseDuration gives no example
-		hint = "write a duration like 30s, 10m or 24h; " + hint
+		hint = "write a duration like 30s, 10m, 24h or 7d; " + hint
 	}
 	return WithHint(Usage(err), hint)
 }

@@ -3,6 +3,7 @@
 package daemon
 
 import (
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
@@ -93,6 +94,18 @@ func TestClientAPIAnswersAsDescribed(t *testing.T) {
 	require.Equal(t, final, all("order"))
 	all("invoice")
 	require.Contains(t, all("order").data, tipped.TxID+"-accepted")
+	stray := "/orders/" + tipped.TxID
+	office.fails(stray+"/invoice", `{"number":"9"}`, 404, "NOT_FOUND")
+	require.Equal(t, orders.Over, responseOf[api.Order](office, stray+"/invoice", `{"number":"8"}`).Request.Verdict)
+	require.Equal(t, "999999", responseOf[api.Invoice](web, "/invoices/8", "").Excess)
+	office.key("e").fails("/invoices/8/refunds", `{"excess":true,"amount":"1"}`, 400, "BAD_REQUEST")
+	office.key("e").fails("/invoices/8/refunds", `{"excess":true}`, 403, "DAILY_LIMIT")
+	require.Nil(t, responseOf[api.Order](office.using(http.MethodDelete), stray+"/invoice", "").Request)
+	returned := responseOf[api.Paid](office.key("t"), stray+"/refunds", `{"amount":"7"}`)
+	require.Equal(t, returned.TxID, responseOf[api.Order](office, stray, "").Refunds[0].TxID)
+	office.fails(stray+"/invoice", `{"number":"8"}`, 409, "NOT_ASSIGNABLE")
+	require.Len(t, responseOf[api.Orders](office, "/orders?time=paid&since=2020-01-01", "").Orders, 2)
+	require.Contains(t, string(office.call("/orders.csv?since=2020-01-01", "", 200)), ","+returned.TxID+",")
 	all = office.events("?since=0-0&types=order")
 	require.Equal(t, []sentEvent{accepted, final}, []sentEvent{all("order"), all("order")})
 	for _, foreign := range []string{"ab-1", "ab-0", accepted.id + "000", "0-18446744073709551615"} {

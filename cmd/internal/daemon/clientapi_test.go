@@ -26,6 +26,7 @@ func TestClientAPIRefuses(t *testing.T) {
 				continue
 			}
 			body := map[string]string{"post": "{}"}[method]
+			web, office := web.using(strings.ToUpper(method)), office.using(strings.ToUpper(method))
 			for _, header := range []string{"", "Bearer", office.header.Get("Authorization") + "x"} {
 				web.with("Authorization", header).fails(path, body, 401, "UNAUTHORIZED")
 			}

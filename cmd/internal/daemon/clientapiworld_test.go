@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -40,10 +41,11 @@ type caller struct {
 	spec   *apiSpec
 	url    string
 	header http.Header
+	method string // empty for GET or POST
 }
 
 func (w *world) caller(d *apiSpec, address, token string) caller {
-	return caller{w.t, d, address + "/api/v1", http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + token}}}
+	return caller{w.t, d, address + "/api/v1", http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + token}}, ""}
 }
 
 func (w *world) enableAPI(h *home.Home, dailyLimit string) home.Tokens {
@@ -72,13 +74,18 @@ func (c caller) with(name, value string) caller {
 
 func (c caller) key(key string) caller { return c.with("Idempotency-Key", key) }
 
+func (c caller) using(method string) caller {
+	c.method = method
+	return c
+}
+
 // send sends a POST with the body, or a GET if the body is empty.
 func (c caller) send(path, body string) *http.Response {
 	method := http.MethodGet
 	if body != "" {
 		method = http.MethodPost
 	}
-	req, err := http.NewRequestWithContext(c.t.Context(), method, c.url+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(c.t.Context(), cmp.Or(c.method, method), c.url+path, strings.NewReader(body))
 	require.NoError(c.t, err)
 	req.Header, req.Host = c.header, c.header.Get("Host")
 	resp, err := http.DefaultClient.Do(req)

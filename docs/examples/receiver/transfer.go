@@ -19,7 +19,7 @@ func (s *shop) prove(ctx context.Context, d *orders.Document) error {
 	if s.chain == nil {
 		return errors.New("a transfer has no QC: start this receiver with -chain")
 	}
-	found, err := s.chain.Received(ctx, tempo.ReceivedFilter{Payees: []common.Address{s.payee}, First: d.Transfer.Block, Last: d.Transfer.Block})
+	found, err := s.chain.Received(ctx, tempo.ReceivedFilter{Payees: []common.Address{s.payee}, First: d.Transfer.Block, Last: d.Transfer.Block, InVault: true})
 	if err != nil {
 		return err
 	}

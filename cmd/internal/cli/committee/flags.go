@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
 	"github.com/allegro-p2p/allegro/internal/draft"
+	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/holiman/uint256"
 )
@@ -106,8 +107,8 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		if rest == "" {
 			return now, nil
 		}
-		after, err := time.ParseDuration(rest)
-		if err != nil || !strings.HasPrefix(rest, "+") {
+		after, err := home.ParseDuration(strings.TrimPrefix(rest, "+"))
+		if err != nil || after < 0 || !strings.HasPrefix(rest, "+") {
 			return time.Time{}, fmt.Errorf("%q is not a time: use now+DURATION, such as now+90m", text)
 		}
 		return now.Add(after), nil

@@ -28,11 +28,11 @@ func TxCommand() *cli.Command {
 				Name: "list", Usage: "list payments, newest first",
 				Description: "A client lists every payment that its accounts have sent or received, and an aggregator those that it\n" +
 					"retains. A validator lists recent payments, most recently changed first.",
-				Flags: cli.ListFlags(50,
+				Flags: cli.BooksFlags(cli.ListFlags(50,
 					&cli.StringFlag{Name: "account", Usage: "only payments from or to `ACCOUNT`, an address or a name in contacts.toml"},
 					&cli.StringFlag{Name: "stage", Usage: "only payments in `STAGE`, such as certified or failed"},
-				),
-				Action: cli.WithSession(listTxs),
+				)),
+				Action: cli.WithBooks(listTxs),
 			},
 			{
 				Name: "watch", Usage: "print payments as they change, with each validator's height", ArgsUsage: "[TXID]",

@@ -19,15 +19,15 @@ func InvoicesCommand() *cli.Command {
 		Commands: []*cli.Command{
 			{
 				Name: "list", Usage: "list invoices, newest first",
-				Flags: cli.ListFlags(50,
+				Flags: cli.BooksFlags(cli.ListFlags(50,
 					&cli.StringFlag{Name: "state", Usage: "only invoices in `STATE`: open, part_paid, paid, part_refunded, refunded, expired or removed"},
-				),
-				Action: cli.WithSession(listInvoices),
+				)),
+				Action: cli.WithBooks(listInvoices),
 			},
 			{
 				Name: "show", Usage: "show an invoice with its orders and refunds", ArgsUsage: "NUMBER",
-				Flags:  cli.HomeFlags(earlierInvoiceFlag()),
-				Action: cli.WithSession(showInvoice),
+				Flags:  cli.BooksFlags(cli.HomeFlags(earlierInvoiceFlag())),
+				Action: cli.WithBooks(showInvoice),
 			},
 			invoicesRefundCommand(),
 		},
@@ -94,11 +94,18 @@ func showInvoice(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON b
 		fmt.Fprintf(t, "  until\t%s\n", format.Date(*inv.Expires))
 	}
 	fmt.Fprintf(t, "  amount\t%s\n  paid\t%s\n  refunded\t%s\n  open\t%s\n", tokens(inv.Amount), tokens(inv.Paid), tokens(inv.Refunded), tokens(inv.Open))
-	for _, o := range inv.Orders {
-		fmt.Fprintf(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", format.Amount(o.Amount, o.Decimals, o.Symbol), p.Name(o.Payer), o.State, acceptedAt(&o), o.TxID)
+	if inv.Excess != "" && inv.Excess != "0" {
+		fmt.Fprintf(t, "  excess\t%s\n", tokens(inv.Excess))
 	}
-	for _, r := range inv.Refunds {
+	for _, o := range inv.Orders {
+		fmt.Fprintf(t, "  order\t%s\tfrom %s\t%s\t%s\t%s\n", format.Amount(o.Amount, o.Decimals, o.Symbol), p.Name(o.Payer), o.State, paidAt(&o), o.TxID)
+	}
+	printRefunds(t, p, inv.Refunds)
+	return t.Flush()
+}
+
+func printRefunds(t *tabwriter.Writer, p cli.Printer, refunds []api.Refund) {
+	for _, r := range refunds {
 		fmt.Fprintf(t, "  refund\t%s\tto %s\t%s\t%s\t%s\n", format.Amount(r.Amount, r.Decimals, r.Symbol), p.Name(r.To), r.State, format.DateMicros(r.Made), r.TxID)
 	}
-	return t.Flush()
 }

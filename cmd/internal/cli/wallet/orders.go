@@ -23,19 +23,21 @@ func OrdersCommand() *cli.Command {
 		Commands: []*cli.Command{
 			{
 				Name: "list", Usage: "list orders, waiting ones first and then newest first",
-				Flags: cli.ListFlags(50,
+				Flags: cli.BooksFlags(cli.ListFlags(50,
 					&cli.StringFlag{Name: "state", Usage: "only orders in `STATE`: waiting, accepted, reversed or final"},
 					&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one of the peer's accounts"},
-				),
-				Action: cli.WithSession(listOrders),
+				)),
+				Action: cli.WithBooks(listOrders),
 			},
 			{
 				Name: "show", Usage: "show an order, the reason for its state, and its messages", ArgsUsage: "TXID",
-				Flags: cli.HomeFlags(),
+				Flags: cli.BooksFlags(cli.HomeFlags()),
 				Action: onOrder(func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error {
 					return s.Get(ctx, api.RouteOrder, id, nil, doc)
 				}),
 			},
+			ordersAssignCommand(),
+			ordersRefundCommand(),
 			ordersRedeliverCommand(),
 			ordersExportCommand(),
 		},
@@ -67,25 +69,25 @@ func listOrders(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bo
 	}
 	cli.PrintCursor(cmd, doc.NextCursor)
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tDELIVERED\tACCEPTED\tTXID\n")
+	fmt.Fprintf(t, "STATE\tSTAGE\tFROM\tAMOUNT\tFOR\tDELIVERED\tPAID\tTXID\n")
 	for i := range doc.Orders {
 		o := &doc.Orders[i]
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), format.Amount(o.Amount, o.Decimals, o.Symbol), purposeText(o), lastDelivered(o), acceptedAt(o), o.TxID)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.State, o.Stage, p.Name(o.Payer), format.Amount(o.Amount, o.Decimals, o.Symbol), purposeText(o), lastDelivered(o), paidAt(o), o.TxID)
 	}
 	return t.Flush()
 }
 
-// acceptedAt returns when an order was accepted, which is the time of its first message.
-func acceptedAt(o *api.Order) string {
-	if len(o.Messages) == 0 {
+// paidAt returns the time of an order's payment.
+func paidAt(o *api.Order) string {
+	if o.Paid == nil {
 		return "–"
 	}
-	return format.DateMicros(o.Messages[0].Made)
+	return format.DateMicros(*o.Paid)
 }
 
 // onOrder returns an action that obtains the order with the given TXID through call and prints it.
 func onOrder(call func(ctx context.Context, s *cli.Session, id string, doc *api.Order) error) cli.ActionFunc {
-	return cli.WithSession(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
+	return cli.WithBooks(func(ctx context.Context, cmd *cli.Command, s *cli.Session, asJSON bool) error {
 		id, err := cli.OneArg(cmd, "TXID")
 		if err != nil {
 			return err
@@ -94,30 +96,41 @@ func onOrder(call func(ctx context.Context, s *cli.Session, id string, doc *api.
 		if err := call(ctx, s, id, &doc); err != nil {
 			return err
 		}
-		if asJSON {
-			return cli.WriteJSON(cmd.Root().Writer, &doc)
-		}
-		p, err := cli.NewPrinter(cmd, s)
-		if err != nil {
-			return err
-		}
-		d := s.Home.Config().Delivery
-		return printOrder(p, &doc, d.Webhook != "" || len(d.Command) > 0)
+		return printOrder(cmd, s, &doc, asJSON)
 	})
 }
 
-// printOrder prints an order in detail. receiver reports whether the home has a webhook or command configured.
-func printOrder(p cli.Printer, o *api.Order, receiver bool) error {
+// printOrder prints an order in detail.
+func printOrder(cmd *cli.Command, s *cli.Session, o *api.Order, asJSON bool) error {
+	if asJSON {
+		return cli.WriteJSON(cmd.Root().Writer, o)
+	}
+	p, err := cli.NewPrinter(cmd, s)
+	if err != nil {
+		return err
+	}
+	d := s.Home.Config().Delivery
+	receiver := d.Webhook != "" || len(d.Command) > 0
 	t := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "order %s\n", o.TxID)
 	fmt.Fprintf(t, "  from\t%s\n  to\t%s\n  amount\t%s\n  state\t%s\n", p.Name(o.Payer), p.Name(o.Payee), format.Amount(o.Amount, o.Decimals, o.Symbol), o.State)
 	fmt.Fprintf(t, "  stage\t%s, %s required (%s)\n  for\t%s\n", o.Stage, o.At, format.Printable(o.Reason), purposeText(o))
+	if o.Paid != nil {
+		fmt.Fprintf(t, "  paid\t%s\n", paidAt(o))
+	}
+	if o.Request != nil && o.NoteText != nil {
+		fmt.Fprintf(t, "  note\t%s\n", printable.Quote(*o.NoteText))
+	}
+	if o.NoteHash != nil {
+		fmt.Fprintf(t, "  note hash\t%s\n", *o.NoteHash)
+	}
 	if o.Transfer != nil {
-		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n", o.Transfer.TxHash, o.Transfer.Block)
+		fmt.Fprintf(t, "  transfer\ttransaction %s in block %d\n  memo\t%s\n", o.Transfer.TxHash, o.Transfer.Block, o.Transfer.Memo)
 	}
 	for _, m := range o.Messages {
 		fmt.Fprintf(t, "  %s\t%s, %s\n", m.Kind, format.DateMicros(m.Made), DeliveryText(&m, receiver))
 	}
+	printRefunds(t, p, o.Refunds)
 	return t.Flush()
 }
 
@@ -126,8 +139,12 @@ func purposeText(o *api.Order) string {
 	switch {
 	case o.Request == nil && o.NoteText != nil:
 		return printable.Quote(*o.NoteText) // quoted, so that a payer's note cannot imitate a paid request
+	case o.Request == nil && o.NoteHash != nil:
+		return "hash " + (*o.NoteHash)[:10] + "…"
 	case o.Request == nil:
 		return "–"
+	case o.Request.Removed:
+		return format.Printable(o.Request.Note) + " (" + string(o.Request.Verdict) + ", removed)"
 	case o.Request.Late:
 		return format.Printable(o.Request.Note) + " (" + string(o.Request.Verdict) + ", late)"
 	}

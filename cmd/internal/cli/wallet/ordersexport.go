@@ -11,9 +11,10 @@ import (
 func ordersExportCommand() *cli.Command {
 	return &cli.Command{
 		Name: "export", Usage: "print orders and refunds as CSV, oldest first",
-		Description: "Amounts are in tokens and times in UTC. The columns received and refunded exclude failed and expired payments.\n" +
-			"Text that a spreadsheet would read as a formula, a date or a number is prefixed with an apostrophe.",
-		Flags: append(cli.PeriodFlags(),
+		Description: "Amounts are in tokens, and times are those of the payments in UTC. The columns received and refunded exclude\n" +
+			"failed and expired payments. Text that a spreadsheet would read as a formula, a date or a number is prefixed with\n" +
+			"an apostrophe. The command fails unless the books have caught up with the chain.",
+		Flags: append(cli.BooksFlags(cli.PeriodFlags()),
 			&cli.StringFlag{Name: "to", Usage: "only payments to `ACCOUNT`, one of the peer's accounts, and their refunds"},
 			&cli.BoolFlag{Name: "decimal-comma", Usage: "use decimal commas (10,50) and semicolons, as many European spreadsheets expect"},
 			cli.HomeFlag(),
@@ -32,6 +33,9 @@ func exportOrders(ctx context.Context, cmd *cli.Command) error {
 	}
 	query.Set("decimal_comma", strconv.FormatBool(cmd.Bool("decimal-comma")))
 	return cli.RunSession(ctx, cmd, func(s *cli.Session) error {
+		if err := s.CatchUp(ctx, true); err != nil {
+			return err
+		}
 		payee, err := ownAccount(ctx, s, cmd.String("to"))
 		if err != nil {
 			return err

@@ -14,7 +14,7 @@ func ordersRedeliverCommand() *cli.Command {
 	return &cli.Command{
 		Name: "redeliver", Usage: "resend an order's messages, or all undelivered messages", ArgsUsage: "[TXID]",
 		Description: "Messages keep their IDs and bodies. With --missed or --all, --since and --until select by the time a message was created.",
-		Flags: append(cli.PeriodFlags(),
+		Flags: append(cli.BooksFlags(cli.PeriodFlags()),
 			&cli.BoolFlag{Name: "missed", Usage: "resend all undelivered messages"},
 			&cli.BoolFlag{Name: "all", Usage: "resend delivered messages too, for a receiver that has lost them"},
 			cli.HomeFlag(), cli.OutputFlag(),
@@ -25,7 +25,7 @@ func ordersRedeliverCommand() *cli.Command {
 			case missed && all, cmd.Args().Present() == (missed || all):
 				return cli.Usagef("specify exactly one of TXID, --missed and --all")
 			case missed || all:
-				return cli.WithSession(redeliverAll)(ctx, cmd)
+				return cli.WithBooks(redeliverAll)(ctx, cmd)
 			case cmd.IsSet("since") || cmd.IsSet("until"):
 				return cli.Usagef("--since and --until require --missed or --all")
 			}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -34,18 +35,21 @@ func RequestCommand() *cli.Command {
 			&cli.StringFlag{Name: "note", Usage: "invoice number or reference, such as INV-7: `TEXT` of up to 140 bytes, unique among open requests"},
 			cli.AssetFlag(),
 			&cli.StringFlag{Name: "to", Usage: "payee's `ACCOUNT`, if the peer uses several"},
-			&cli.DurationFlag{Name: "expires", Usage: "`DURATION` until the request expires, such as 10m", DefaultText: "never"},
+			&cli.DurationFlag{Name: "expires", Usage: "`DURATION` until the request expires, such as 10m or 7d", DefaultText: "never"},
 		),
 		Commands: []*cli.Command{
 			{
 				Name: "list", Usage: "list requests and the amounts paid, newest first",
-				Flags:  cli.ListFlags(0, &cli.BoolFlag{Name: "all", Usage: "include removed requests"}),
-				Action: cli.WithSession(listRequests),
+				Flags:  cli.BooksFlags(cli.ListFlags(0, &cli.BoolFlag{Name: "all", Usage: "include removed requests"})),
+				Action: cli.WithBooks(listRequests),
 			},
 			{
 				Name: "show", Usage: "show a request again", ArgsUsage: "NOTE",
-				Flags: withQRFlags(),
+				Flags: cli.BooksFlags(withQRFlags()),
 				Action: onRequest(func(ctx context.Context, cmd *cli.Command, s *cli.Session, id string, asJSON bool) error {
+					if err := s.CatchUp(ctx, false); err != nil {
+						return err
+					}
 					var doc api.PaymentRequest
 					if err := s.Get(ctx, api.RouteRequest, id, nil, &doc); err != nil {
 						return err
@@ -139,17 +143,21 @@ func printRequestText(cmd *cli.Command, s *cli.Session, doc *api.PaymentRequest,
 	return PrintQR(cmd, code)
 }
 
-// requestState describes how much of a request has been paid, and its expiry unless it is paid in full.
+// requestState describes how much of a request has been paid and refunded, and its expiry unless it is paid in full.
 func requestState(doc *api.PaymentRequest) string {
-	switch {
-	case doc.InFull && doc.Removed:
-		return "paid, removed"
-	case doc.InFull:
-		return "paid"
-	case doc.Paid != "0":
-		return format.Amount(doc.Paid, doc.Decimals, doc.Symbol) + " paid, " + expiryText(doc)
+	var parts []string
+	if doc.InFull {
+		parts = append(parts, "paid")
+	} else if doc.Paid != "0" {
+		parts = append(parts, format.Amount(doc.Paid, doc.Decimals, doc.Symbol)+" paid")
 	}
-	return expiryText(doc)
+	if doc.Refunded != "" && doc.Refunded != "0" {
+		parts = append(parts, format.Amount(doc.Refunded, doc.Decimals, doc.Symbol)+" refunded")
+	}
+	if !doc.InFull || doc.Removed {
+		parts = append(parts, expiryText(doc))
+	}
+	return strings.Join(parts, ", ")
 }
 
 func expiryText(doc *api.PaymentRequest) string {
