@@ -111,6 +111,19 @@ describe('browsing', () => {
     await page.getByText('There are no earlier payments.').waitFor();
   });
 
+  test('an account in a vault shows the amounts that the balance command prints', async () => {
+    const account = `0x${'77'.repeat(20)}`;
+    const balance = {
+      asset: history[0]?.asset, symbol: 'pathUSD', decimals: 6, height: '50', nonce: '0',
+      confirmed: '1000000', certified_in: '9000000', certified_out: '0', spendable: '8000000', spendable_in_all: '10000000', outside: '3000000',
+    };
+    fake.answers.set(`GET /accounts/${account}`, { body: { account, balances: [balance] } });
+    await open(`#/account/${account}`);
+    await page.getByText('Outside the vault').waitFor();
+    const text = (await page.locator('main').innerText()).replace(/\s+/g, ' ');
+    assert.match(text, /Can spend \$8\.00 In several payments \$10\.00 In the vault \$1\.00 .* Outside the vault \$3\.00/i);
+  });
+
   test('an account shows its money and its payments as they come, and keeps its name', async () => {
     fake.payments(...history.slice(0, 2));
     await open(`#/account/${BOB}`);
