@@ -137,7 +137,18 @@ async function habitsOfWallets(t: TestContext, scene: Scene): Promise<void> {
     while (await shopHas() !== had + 400_000n) await setTimeout(100, null, { signal: t.signal });
   });
 
-  await t.test('such a wallet pays an invoice on its page', async (t) => {
+  await t.test('the checkout switches to the transfer for such a wallet', async (t) => {
+    const { link } = await shopCommand<{ link: string }>(net, 'request', '--amount', '0.6', '--note', 'INV-0');
+    await page.goto(link.replace('127.0.0.1', PASSKEY_HOST));
+    await page.getByRole('button', { name: 'Connect Foxy' }).click();
+    await page.getByRole('button', { name: 'Pay $0.60' }).click();
+    await page.getByText('Foxy cannot pay this way, because it signs with an access key.').waitFor();
+    await page.getByRole('button', { name: 'Send $0.60 with Foxy' }).click();
+    await page.locator('[data-state=paid]').waitFor();
+    await invoicePaid(t, net, 'INV-0');
+  });
+
+  await t.test('the Pay screen leads such a wallet to the page of a request', async (t) => {
     const { uri } = await shopCommand<{ uri: string }>(net, 'request', '--amount', '0.5', '--note', 'INV-1');
     await go(page, `#/pay?request=${encodeURIComponent(uri)}`);
     await page.getByLabel('From').selectOption({ label: 'Foxy (wallet)' });

@@ -20,7 +20,10 @@ export function TransferOffer({ order }: { order: Ordered }): JSX.Element | null
   if (!order.request?.note) return <TransferButton wallet={wallet} order={order} />;
   // Only a request's own page sees the transfers that have paid it, so only that page sends one.
   if (route.value.screen === 'request') return null;
-  return <p><a href={requestLink(location.href, order.request, Math.floor(clock.now() / 1000) - LOOK_BACK)}>Pay this request by an ordinary transfer</a></p>;
+  const link = new URL(requestLink(location.href, order.request, Math.floor(clock.now() / 1000) - LOOK_BACK));
+  // A link with another query would reload the page, which would forget that the wallet cannot sign.
+  const adoptQuery = (): void => history.replaceState(history.state, '', `${link.search}${location.hash}`);
+  return <p><a href={link.href} onClick={adoptQuery}>Pay this request by an ordinary transfer</a></p>;
 }
 
 function TransferButton({ wallet, order }: { wallet: Wallet; order: Ordered }): JSX.Element {
