@@ -8,7 +8,8 @@ import (
 )
 
 // Peers up to release 2a65eff reject a passkey's signature whose client data has escape sequences. In gossip they would
-// discard the whole message and penalize the neighbour that sent it, so such payments travel only by streams (section 3).
+// discard the whole message and penalize the neighbour that sent it, so such payments travel only by streams
+// (section 3).
 
 // errEscapes makes a peer ignore a gossip message, so that it neither forwards it nor penalizes the sender.
 var errEscapes = fmt.Errorf("%w: a signature with escape sequences must not be gossiped", fastpay.NotPaymentTx)

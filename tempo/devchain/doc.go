@@ -9,7 +9,8 @@
 // rejects nonce keys with the prefix 0x5b. At T3 such keys select sub-block lanes. At [T12] it runs contracts on
 // go-ethereum's virtual machine. See Config.Fork.
 //
-// For ordinary wallets it also accepts Ethereum's legacy, EIP-2930 and EIP-1559 transactions, and estimates gas and fees.
+// For ordinary wallets it also accepts Ethereum's legacy, EIP-2930 and EIP-1559 transactions, and estimates gas
+// and fees.
 //
 // It rejects unsupported features with an explicit error: access keys, authorization lists, native value, and contracts
 // before T12. Package conformance compares its behaviour with independent implementations.

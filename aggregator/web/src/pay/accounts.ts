@@ -31,12 +31,10 @@ export function setWalletAccount(wallet: Wallet, address: string | undefined): v
 const followed = new WeakSet<Wallet>();
 
 /** Connects a wallet, adds its account to {@link payers}, and keeps that in step with the wallet. */
-export async function addWalletAccount(wallet: Wallet): Promise<Payer> {
-  const address = await connect(wallet);
-  setWalletAccount(wallet, address);
+export async function addWalletAccount(wallet: Wallet): Promise<void> {
+  setWalletAccount(wallet, await connect(wallet));
   if (!followed.has(wallet)) wallet.provider.on?.('accountsChanged', (list) => setWalletAccount(wallet, addressesOf(list)[0]));
   followed.add(wallet);
-  return { kind: 'wallet', name: wallet.name, address, wallet };
 }
 
 /**
