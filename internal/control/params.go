@@ -26,13 +26,21 @@ const (
 	maxTimeout = 24 * time.Hour
 )
 
-// WithBody adapts a handler that takes the request's JSON body. Unknown fields are ignored, because the command may be
-// newer than the peer. A missing body yields the zero value.
+// ReadBody decodes a request's JSON body, which may be missing. Unknown fields are ignored, because the command may be
+// newer than the peer.
+func ReadBody(r *http.Request, into any) error {
+	if err := json.NewDecoder(r.Body).Decode(into); err != nil && !errors.Is(err, io.EOF) {
+		return httpkit.BadRequestf("reading the request: %v", err)
+	}
+	return nil
+}
+
+// WithBody adapts a handler that takes the request's JSON body; see [ReadBody].
 func WithBody[T any](h func(context.Context, *T) (any, error)) httpkit.Handler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		body := new(T)
-		if err := json.NewDecoder(r.Body).Decode(body); err != nil && !errors.Is(err, io.EOF) {
-			return nil, httpkit.BadRequestf("reading the request: %v", err)
+		if err := ReadBody(r, body); err != nil {
+			return nil, err
 		}
 		return h(ctx, body)
 	}

@@ -102,7 +102,7 @@ func (h *httpAPI) serve(ctx context.Context, listener net.Listener) error {
 	route("GET", "/orders", payAccess, h.withBooks(h.listOrders(viaHTTP)), "limit", "cursor", "since", "until", "time", "state", "payee")
 	route("GET", "/orders/{id}", payAccess, h.withBooks(control.WithID(h.showOrder)))
 	route("POST", "/orders/{id}/refunds", payAccess, h.withBooks(h.withWait(h.postRefund)), "wait", "timeout_ms")
-	route("POST", "/orders/{id}/invoice", payAccess, h.withBooks(control.WithID(h.assignOrder)))
+	route("POST", "/orders/{id}/invoice", payAccess, h.withBooks(h.assignOrder(viaHTTP)))
 	route("DELETE", "/orders/{id}/invoice", payAccess, h.withBooks(control.WithID(h.unassignOrder)))
 	mux.Handle("GET "+basePath+"/orders.csv", h.require(payAccess, h.kit.Bounded(http.HandlerFunc(h.serveExport))))
 	mux.Handle("GET "+basePath+"/events", h.require(invoiceAccess, h.kit.Events(h.openFeed)))

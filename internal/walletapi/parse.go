@@ -14,15 +14,16 @@ import (
 type frontEnd struct {
 	parseAmount func(text string, asset *netfile.Asset) (uint256.Int, error)
 	parsePage   func(r *http.Request, filters ...string) (httpkit.Page, error)
+	readBody    func(r *http.Request, into any) error
 	cursor      func(next uint64) *string
 	orderTime   string // the time of an order that a period selects by default
 	limited     bool   // payments and refunds count against the daily limit
 }
 
 var (
-	viaSocket = frontEnd{parseAmount: parseTokens, parsePage: control.ParsePage, cursor: control.CursorOf, orderTime: "paid"}
+	viaSocket = frontEnd{parseAmount: parseTokens, parsePage: control.ParsePage, readBody: control.ReadBody, cursor: control.CursorOf, orderTime: "paid"}
 	viaHTTP   = frontEnd{
-		parseAmount: parseUnits, cursor: httpkit.CursorOf, limited: true,
+		parseAmount: parseUnits, readBody: httpkit.ReadWithoutNulls, cursor: httpkit.CursorOf, limited: true,
 		orderTime: "accepted",                                                                               // programs poll with since, and must also get the payments that are read late
 		parsePage: func(r *http.Request, _ ...string) (httpkit.Page, error) { return httpkit.ParsePage(r) }, // the route checks the parameter names
 	}

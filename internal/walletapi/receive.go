@@ -12,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
+	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
@@ -139,16 +140,18 @@ func (s *service) showOrder(_ context.Context, _ *http.Request, id fastpay.ID) (
 	return s.order(id)
 }
 
-// assignOrder makes an order count toward the invoice in the request's body.
-func (s *service) assignOrder(ctx context.Context, r *http.Request, id fastpay.ID) (any, error) {
-	var in api.AssignRequest
-	if err := httpkit.ReadWithoutNulls(r, &in); err != nil {
-		return nil, err
-	}
-	if err := s.wallet.AssignOrder(ctx, id, in.Number); err != nil {
-		return nil, err
-	}
-	return s.order(id)
+// assignOrder returns the handler that makes an order count toward the invoice in the request's body.
+func (s *service) assignOrder(via frontEnd) httpkit.Handler {
+	return control.WithID(func(ctx context.Context, r *http.Request, id fastpay.ID) (any, error) {
+		var in api.AssignRequest
+		if err := via.readBody(r, &in); err != nil {
+			return nil, err
+		}
+		if err := s.wallet.AssignOrder(ctx, id, in.Number); err != nil {
+			return nil, err
+		}
+		return s.order(id)
+	})
 }
 
 func (s *service) unassignOrder(ctx context.Context, _ *http.Request, id fastpay.ID) (any, error) {

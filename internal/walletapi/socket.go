@@ -39,7 +39,7 @@ func (s socketAPI) routes(m *control.Mux) {
 	route("POST", api.RouteRefunds, s.postRefund(false))
 	route("POST", api.RouteRefundExcess, s.postRefund(true))
 	route("POST", api.RouteRefundOrder, s.postRefund(false))
-	route("POST", api.RouteOrderInvoice, control.WithID(s.assignOrder))
+	route("POST", api.RouteOrderInvoice, s.assignOrder(viaSocket))
 	route("DELETE", api.RouteOrderInvoice, control.WithID(s.unassignOrder))
 	route("GET", api.RouteCatchUp, control.WithTimeout(func(ctx context.Context, _ *http.Request) (any, error) {
 		return struct{}{}, s.wallet.CatchUp(ctx)
@@ -127,12 +127,14 @@ func (s socketAPI) postRefund(excess bool) httpkit.Handler {
 		if err != nil {
 			return nil, err
 		}
-		return control.WithBody(func(ctx context.Context, req *api.RefundRequest) (any, error) {
-			return s.sendRefund(ctx, &refundInput{
-				Amount: document.OrNull(req.Amount), Asset: document.OrNull(req.Asset), Payer: document.OrNull(req.Payer), To: document.OrNull(req.To),
-				Excess: excess, number: req.Number, until: req.Until, order: order, key: req.Key,
-			})
-		})(ctx, r)
+		var req api.RefundRequest
+		if err := control.ReadBody(r, &req); err != nil {
+			return nil, err
+		}
+		return s.sendRefund(ctx, &refundInput{
+			Amount: document.OrNull(req.Amount), Asset: document.OrNull(req.Asset), Payer: document.OrNull(req.Payer), To: document.OrNull(req.To),
+			Excess: excess, number: req.Number, until: req.Until, order: order, key: req.Key,
+		})
 	}
 }
 
