@@ -229,16 +229,14 @@ test('a request follows what becomes of the money, and says when it cannot be pa
   }
   await inspectOnPhone(page, 'request-expired');
 
-  // Without the timer of its poll, only the payment's event can make the page ask again.
+  // While a poll hangs, only the payment's event can make the page ask again.
   await page.goto(linkOf({}));
   await turns(page, 'open');
-  await page.evaluate(() => new Promise<void>((stopped) => {
-    const start = globalThis.setTimeout;
-    Object.assign(globalThis, { setTimeout: (run: () => void, ms = 0) => (ms === 1000 && run.toString().includes('native code') ? stopped() : start(run, ms)) });
-  }));
+  await new Promise<void>((hanging) => { void page.route(/\/invoice\?/, () => hanging(), { times: 1 }); });
   report({ state: 'paid', paid: '10000000', open: '0', due: '0', entries: entry('counted', 'CERTIFIED') });
   fake.tell('payment', fake.payment(2, 'CERTIFIED', 0, { note: noteHash(request.note) }));
-  await turns(page, 'paid');
+  await page.waitForFunction(() => document.querySelector('[data-state=paid], [data-state=unknown]'));
+  assert.equal(await headline(page), 'Paid $10.00');
   assert.deepEqual(faults, []);
 });
 

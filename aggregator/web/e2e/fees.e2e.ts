@@ -7,7 +7,7 @@ import { Aggregator, FeeTooHigh, type Journal, newPrivateKey, verify, Wallet } f
 import { signerOf } from '../packages/wallet/signer.ts';
 import type { NetworkJSON } from '../src/api/documents.ts';
 import { checksummed } from '../src/checksum.ts';
-import { money } from '../src/format.ts';
+import { amountText, money } from '../src/format.ts';
 import { requestLink } from '../src/request/link.ts';
 import type { Hex } from '../verifier/index.ts';
 import { Demo } from './allegro.ts';
@@ -81,14 +81,14 @@ for (const kind of ['ordinary', 'vault'] as const) {
       await page.getByLabel('From').selectOption({ label: demoPayer('Bob') });
       await page.getByTestId('spendable').filter({ hasText: dollars(has) }).waitFor();
       await page.getByLabel('To', { exact: true }).fill(newAddress());
-      await page.getByLabel('Amount').fill(dollars(has).slice(1));
+      await page.getByLabel('Amount').fill(amountText(has, 6));
       await page.getByText(`With the fee, that is ${dollars(base)} more than Bob can spend.`).waitFor();
-      await orderPayment(page, demoPayer('Bob'), newAddress(), dollars(has - base).slice(1)); // only the planner knows of the surcharge
+      await orderPayment(page, demoPayer('Bob'), newAddress(), amountText(has - base, 6)); // only the planner knows of the surcharge
       await page.getByText(`${dollars(has)} can be spent now, and this payment needs ${dollars(has + surcharge)}`).waitFor();
       await page.getByText('The account must cover the amount plus the fee.').waitFor();
       await inspect(page, `fee-${kind}-short`);
       await page.getByRole('button', { name: 'Max' }).click();
-      assert.equal(await page.getByLabel('Amount').inputValue(), dollars(has - base - surcharge).slice(1));
+      assert.equal(await page.getByLabel('Amount').inputValue(), amountText(has - base - surcharge, 6));
     });
 
     await t.test('the page of a request shows the fee, and the payee gets the full amount', async () => {

@@ -3,7 +3,6 @@ import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import '../style/checkout.css';
-import { noteHash } from '../../verifier/note.ts';
 import { capital } from '../format.ts';
 import { paidFor } from '../pay/once.ts';
 import { forgetLast, restoreLast, sending } from '../pay/send.ts';
@@ -58,7 +57,7 @@ function Unpayable({ title, why }: { title: string; why: string }): JSX.Element 
 }
 
 function Payable({ link, request, shop, since }: Linked): JSX.Element {
-  const follower = useMemo(() => new StatusFollower(request, since, noteHash(request.note)), [request, since]);
+  const follower = useMemo(() => new StatusFollower(request, since), [request, since]);
   useEffect(() => follower.follow(), [follower]);
   useEffect(restoreLast, []);
   const known = follower.known.value;

@@ -1,8 +1,10 @@
 // Follows the status of a request, which the aggregator computes.
 import { effect, signal } from '@preact/signals';
+import { noteHash } from '../../verifier/note.ts';
 import * as api from '../api/client.ts';
 import type { InvoiceStatus } from '../api/documents.ts';
 import { paidFor } from '../pay/once.ts';
+import { certified } from '../payments/view.ts';
 import type { PaymentRequest } from '../request/request.ts';
 import { payments } from '../state/store.ts';
 
@@ -21,19 +23,21 @@ export interface Known {
 
 const isoTime = (seconds: number | bigint): string => new Date(Number(seconds) * 1000).toISOString();
 
-/** StatusFollower polls the status, and asks at once when an event changes a payment with the request's note. */
+/** StatusFollower polls the status, and asks at once when a payment with the request's note gets its QC. */
 export class StatusFollower {
   readonly known = signal<Known>({ status: null, checked: false, problem: null });
   readonly #request: PaymentRequest;
   readonly #since: number;
   readonly #noteHash: string;
-  #wake = (): void => {};
+  /** Calls are numbered, so that a slow response never replaces a newer one. */
+  #started = 0;
+  #shown = 0;
   #stopped = false;
 
-  constructor(request: PaymentRequest, since: number, noteHash: string) {
+  constructor(request: PaymentRequest, since: number) {
     this.#request = request;
     this.#since = since;
-    this.#noteHash = noteHash;
+    this.#noteHash = noteHash(request.note);
   }
 
   /** Keeps known up to date until the returned function is called. */
@@ -41,10 +45,9 @@ export class StatusFollower {
     let seen = '';
     const stop = effect(() => {
       const own = paidFor(this.#request);
-      const related = [...payments.value.values()].filter((p) => p.stage !== null && (p.id === own || p.document?.note === this.#noteHash));
-      const stages = related.map((p) => `${p.id} ${p.stage}`).join();
-      if (stages !== seen) this.#wake();
-      seen = stages;
+      const ids = [...payments.value.values()].filter((p) => certified(p) && (p.id === own || p.document?.note === this.#noteHash)).map((p) => p.id).join();
+      if (ids !== seen) void this.#refresh();
+      seen = ids;
     });
     void this.#poll();
     return () => {
@@ -55,19 +58,10 @@ export class StatusFollower {
 
   async #poll(): Promise<void> {
     while (!this.#stopped) {
-      await new Promise<void>((next) => {
-        let [asking, woken] = [true, false];
-        this.#wake = () => {
-          woken = true;
-          if (!asking) next();
-        };
-        void this.#refresh().then(() => {
-          asking = false;
-          const { status, problem } = this.known.peek();
-          const pause = problem !== null ? PAUSE_MS.failed : status?.complete === false ? PAUSE_MS.reading : PAUSE_MS.usual;
-          setTimeout(next, woken ? 0 : pause);
-        });
-      });
+      await this.#refresh();
+      const { status, problem } = this.known.peek();
+      const pause = problem !== null ? PAUSE_MS.failed : status?.complete === false ? PAUSE_MS.reading : PAUSE_MS.usual;
+      await new Promise((resolve) => { setTimeout(resolve, pause); });
     }
   }
 
@@ -75,14 +69,15 @@ export class StatusFollower {
     if (document.hidden) return;
     const { payee, asset, amount, note, expires } = this.#request;
     const own = note === '' ? paidFor(this.#request) : null;
-    const before = this.known.peek();
-    try {
-      const status = await api.invoiceStatus(payee, {
-        asset, amount: String(amount), note, since: isoTime(this.#since), ...(expires > 0n && { expires: isoTime(expires) }), ...(own !== null && { payment: own }),
-      });
-      this.known.value = { status, checked: before.checked || status.complete, problem: status.problem };
-    } catch (cause) {
-      this.known.value = { ...before, problem: cause instanceof Error ? cause.message : String(cause) };
-    }
+    const call = ++this.#started;
+    const update = await api.invoiceStatus(payee, {
+      asset, amount: String(amount), note, since: isoTime(this.#since), ...(expires > 0n && { expires: isoTime(expires) }), ...(own !== null && { payment: own }),
+    }).then(
+      (status): Partial<Known> => ({ status, problem: status.problem, ...(status.complete && { checked: true }) }),
+      (cause: unknown): Partial<Known> => ({ problem: cause instanceof Error ? cause.message : String(cause) }),
+    );
+    if (call < this.#shown) return;
+    this.#shown = call;
+    this.known.value = { ...this.known.peek(), ...update };
   }
 }
