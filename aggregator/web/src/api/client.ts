@@ -39,7 +39,7 @@ export class APIError extends Error {
 const UNREACHABLE = 'UNREACHABLE';
 
 async function request(path: string, init: RequestInit = {}, timeout = TIMEOUT_MS): Promise<Response> {
-  if (!HAS_AGGREGATOR || cut.value) throw new APIError(0, UNREACHABLE, 'This page is not connected to an aggregator.', null);
+  if (cut.value) throw new APIError(0, UNREACHABLE, 'This page is not connected to an aggregator.', null);
   let response: Response;
   try {
     response = await fetch(BASE + path, { ...init, signal: AbortSignal.timeout(timeout) });
