@@ -50,7 +50,7 @@ func TestInvoiceStatusAgreesWithTheShop(t *testing.T) {
 				}
 				agree := func(state, open string) {
 					t.Helper()
-					time.Sleep(30 * time.Second) // of virtual time, until everything is final
+					time.Sleep(time.Minute) // of virtual time, until everything is final
 					inv, err := shop.Invoice("INV-7", time.Time{})
 					require.NoError(t, err)
 					require.Equal(t, []string{state, open}, []string{string(inv.State), inv.Open.Dec()})
@@ -62,13 +62,26 @@ func TestInvoiceStatusAgreesWithTheShop(t *testing.T) {
 				agree("refunded", "100")
 				w.transfer(ctx, 0, 70)
 				agree("part_paid", "30")
-				pay(50)
+				w.transfer(ctx, 1, 5) // below the minimum
+				if lane == netfile.VaultLane {
+					_, err := shop.Pay(ctx, client.Order{To: shop.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(30), Note: "INV-7", Payout: true})
+					require.NoError(t, err)
+				}
+				agree("part_paid", "30")
+				pay(15)
+				agree("part_paid", "15")
+				w.transfer(ctx, 2, 5)
+				time.Sleep(15 * time.Second) // the rest follows the small transfer
+				pay(10)
 				agree("paid", "0")
-				refund(30)
+				refund(20)
 				agree("part_refunded", "0")
 				w.crash(t, ctx)
 				agree("part_refunded", "0")
-			}, func(cfg *testnet.Config) { cfg.Lane = lane })
+			}, func(cfg *testnet.Config) {
+				cfg.Lane = lane
+				cfg.EditFile = func(f *netfile.File) { f.Assets[0].MinAmount = netfile.Amount(*uint256.NewInt(10)) }
+			})
 		})
 	}
 }

@@ -876,7 +876,7 @@ components:
         open: {$ref: '#/components/schemas/Decimal', description: The amount that the payee has yet to receive}
         due: {$ref: '#/components/schemas/Decimal', description: 'The amount to ask for: open minus pending'}
         excess: {$ref: '#/components/schemas/Decimal', description: The amount that the payee keeps beyond the requested one}
-        entries: {type: array, items: {$ref: '#/components/schemas/InvoiceEntry'}, description: Oldest first}
+        entries: {type: array, items: {$ref: '#/components/schemas/InvoiceEntry'}, description: In the order in which they were counted}
         complete: {type: boolean, description: False if entries may be missing}
         problem: {$ref: '#/components/schemas/TextOrNull', description: 'Why it is incomplete; null if repeating the call continues reading'}
     InvoiceEntry:
