@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"time"
@@ -39,7 +40,8 @@ type cursor struct {
 	Opened uint64 // when the cursor was created, in Unix microseconds
 	Next   uint64 // this block and all later ones; 0 before the chain was seen
 	Missed []span // earlier blocks
-	Time   uint64 `rlp:"optional"` // of the block before Next, or 0 if unknown
+	// Time is that of the block before Next, or 0 if unknown. It has its own key, so that earlier releases can read the cursor.
+	Time uint64 `rlp:"-"`
 }
 
 // loadCursor reads the cursor, and creates it if the store has none.
@@ -52,7 +54,10 @@ func loadCursor(store *replica.Store, now time.Time) (c cursor, err error) {
 		if err := rlp.DecodeBytes(value, &c); err != nil {
 			return c, fmt.Errorf("store is damaged: cursor of transfers: %w", err)
 		}
-		return c, nil
+		if value, err = store.Get([]byte(storekey.ClientTransferTime)); len(value) == 8 {
+			c.Time = binary.BigEndian.Uint64(value)
+		}
+		return c, err
 	}
 	c.Opened = uint64(now.UnixMicro())
 	if value, err = rlp.EncodeToBytes(&c); err != nil {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"maps"
 	"slices"
@@ -254,6 +255,7 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 	}
 	write, durable := r.write, len(found) > 0 || len(r.write) > 0
 	r.write, r.stored = make(map[string][]byte), r.Next
+	write[storekey.ClientTransferTime] = binary.BigEndian.AppendUint64(nil, r.Time)
 	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, mergeSpans(slices.Concat(r.Missed, r.failed, r.pruned)...), r.Time})
 	if err != nil {
 		return err

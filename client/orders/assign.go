@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/printable"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -37,7 +38,7 @@ func (b *Book) Assign(id fastpay.ID, note common.Hash) error {
 	case !found && note != (common.Hash{}):
 		return fmt.Errorf("%w: the invoice is not for the account that was paid, %s", ErrNotAssignable, s.Payee)
 	case s.Match != nil && !t.counts(s):
-		return fmt.Errorf("%w: it paid an earlier invoice with the number %q, which has been reused", ErrNotAssignable, s.Match.Note)
+		return fmt.Errorf("%w: it paid an earlier invoice with the number %s, which has been reused", ErrNotAssignable, printable.Quote(s.Match.Note))
 	case s.Match == nil && !found || s.Match != nil && s.requestNote() == note:
 		return nil
 	}

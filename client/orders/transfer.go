@@ -8,6 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/invoice"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -78,7 +79,7 @@ func (t *batch) decideSmall(l *laneTransfer) (decided bool, err error) {
 			return true, t.acceptTransfer(&l.Received, note)
 		}
 		waited := b.cfg.Now().Sub(l.since)
-		if open := totals.Open(); !open.IsZero() && (waited < paymentWait || t.undecided && waited < longPaymentWait) {
+		if open := totals.Open(); !open.IsZero() && (waited < invoice.SmallTransferWait || t.undecided && waited < longPaymentWait) {
 			return false, nil
 		}
 	}

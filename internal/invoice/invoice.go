@@ -3,6 +3,8 @@
 package invoice
 
 import (
+	"time"
+
 	"github.com/holiman/uint256"
 )
 
@@ -72,6 +74,9 @@ func (t Totals) Reopens() bool {
 	open := t.Open()
 	return !open.IsZero()
 }
+
+// SmallTransferWait is how long a transfer below the network's minimum amount waits for the rest of its invoice.
+const SmallTransferWait = 30 * time.Second
 
 // CompletedBy reports whether an amount pays all that is open. An ordinary transfer below the network's minimum amount
 // counts only then, so that any remainder can be paid while tiny transfers cannot flood the payee's books.

@@ -48,6 +48,7 @@ const (
 	ClientEndedRequest   = 'H'  // note hash → key of the newest evicted or removed request; without a hash, marks a complete index
 	ClientRefund         = 'F'  // note hash ‖ creation time of the request ‖ index → refund; tx id ‖ zero time for an order without one
 	ClientTransferCursor = "Xc" // position up to which transfers were read
+	ClientTransferTime   = "Xt" // time of the block before that position
 	ClientTransferPayee  = "Xa" // account → first unread block, or 0 if the cursor applies
 
 	ClientOrder            = 't'  // tx id → incoming order, or empty after its details were pruned

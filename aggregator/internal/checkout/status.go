@@ -3,14 +3,10 @@ package checkout
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/allegro-p2p/allegro/internal/invoice"
 	"github.com/holiman/uint256"
 )
-
-// smallWait is how long the payee's wallet lets a transfer below the minimum amount wait for the rest of the amount.
-const smallWait = 30 * time.Second
 
 // Status is the state of a request.
 type Status struct {
@@ -32,7 +28,7 @@ func replay(t invoice.Totals, minimum uint256.Int, entries []Entry) Status {
 		} else {
 			s.add(e)
 		}
-		small = slices.DeleteFunc(small, func(w Entry) bool { return e.Time.Sub(w.Time) > smallWait })
+		small = slices.DeleteFunc(small, func(w Entry) bool { return e.Time.Sub(w.Time) > invoice.SmallTransferWait })
 		if at := slices.IndexFunc(small, func(w Entry) bool { return s.CompletedBy(w.Amount) }); at >= 0 {
 			s.add(small[at])
 			small = slices.Delete(small, at, at+1)
