@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
+	log "github.com/ipfs/go-log/v2"
 )
 
 // Chain reads the state that decisions need from the peer's own chain node, at the block with the given number and
@@ -21,6 +22,8 @@ type Chain interface {
 	// RefusalAt returns why the token or the payee forbids a transfer, or nil if it is allowed.
 	RefusalAt(ctx context.Context, number uint64, hash common.Hash, token, from, to common.Address) (refusal, err error)
 }
+
+var logger = log.Logger("allegro/replica")
 
 // ExitReader is the capability that a [Chain] must also have if the network's money is in a vault.
 type ExitReader interface {
@@ -42,8 +45,10 @@ func (p *Planner) selectReaders() {
 	if p.cfg.Rules.LaneKind() != fastpay.VaultLane {
 		return
 	}
-	p.outside.chain, _ = p.cfg.Chain.(replica.BalanceReader)
 	var ok bool
+	if p.outside.chain, ok = p.cfg.Chain.(replica.BalanceReader); !ok {
+		logger.Warn("Config.Chain lacks the method BalanceAt of replica.BalanceReader: balances omit the amount outside the vault")
+	}
 	if p.exits, ok = p.cfg.Chain.(ExitReader); !ok {
 		p.exits = noExits{fmt.Errorf("a vault network requires a chain with the method ExitingAt (planner.ExitReader), which %T lacks", p.cfg.Chain)}
 	}
