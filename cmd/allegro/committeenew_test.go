@@ -13,7 +13,8 @@ import (
 func TestParseTime(t *testing.T) {
 	now := time.Date(2027, 1, 31, 12, 0, 0, 0, time.UTC)
 	for text, after := range map[string]time.Duration{
-		"now": 0, "now+25h": 25 * time.Hour, "2027-02-02T14:00:00+02:00": 48 * time.Hour, "1801569600": 48 * time.Hour,
+		"now": 0, "now+25h": 25 * time.Hour, "now+2d": 48 * time.Hour,
+		"2027-02-02T14:00:00+02:00": 48 * time.Hour, "1801569600": 48 * time.Hour,
 	} {
 		got, err := committee.ParseTime(text, now)
 		require.NoError(t, err)
@@ -21,7 +22,7 @@ func TestParseTime(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"tomorrow": "use a date such as 2027-01-31T12:00:00Z", "1969-01-01T00:00:00Z": "use a date",
-		"now+9d": "use now+DURATION", "now9h": "use now+DURATION", "now-9h": "use now+DURATION",
+		"now+9w": "use now+DURATION", "now9h": "use now+DURATION", "now-9h": "use now+DURATION",
 	} {
 		_, err := committee.ParseTime(text, now)
 		require.ErrorContains(t, err, strconv.Quote(text)+" is not a time: "+want)

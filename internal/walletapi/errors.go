@@ -126,7 +126,7 @@ type reply struct {
 
 const (
 	requestsHint = "allegro request list shows the requests, and allegro request remove NOTE removes one"
-	invoiceHint  = "allegro {show} lists the payments and refunds"
+	invoiceHint  = "{show} lists the payments and refunds"
 	sameKeyHint  = "repeat the request with the same key"
 	newKeyHint   = "repeat the original request, or use a new key for a new payment"
 )

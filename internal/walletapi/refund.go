@@ -57,12 +57,12 @@ func (s *service) subjectOf(in *refundInput, o *RefundOrder) (refundSubject, err
 	if in.order != nil {
 		order, err := s.order(*in.order)
 		o.Order = *in.order
-		return refundSubject{order.Payee, order.Asset, "orders show " + order.TxID}, err
+		return refundSubject{order.Payee, order.Asset, "allegro orders show " + order.TxID}, err
 	}
 	inv, created, err := s.invoice(in.number, in.until)
 	// Until pins this invoice, in case its number is reused while the refund waits.
 	o.Invoice, o.Until = inv.Number, created.Add(time.Microsecond)
-	return refundSubject{inv.Payee, inv.Asset, "invoices show " + shell.Word(inv.Number)}, err
+	return refundSubject{inv.Payee, inv.Asset, "allegro invoices show " + shell.Word(inv.Number)}, err
 }
 
 // refund pays back money that was received. before reports that an earlier call has made the refund.
