@@ -65,7 +65,7 @@ func (c *Client) Invoice(number string, until time.Time) (Invoice, error) {
 // InvoiceOf returns the invoice that an order counts toward, even if its number has been reused since. The error wraps
 // [ErrNoInvoice] or comes from the store.
 func (c *Client) InvoiceOf(o *orders.Order) (Invoice, error) {
-	if o.Match != nil {
+	if o.Match != nil && len(o.Messages) > 0 {
 		matched := o.Messages[0].At
 		if o.Assigned.After(matched) {
 			matched = o.Assigned

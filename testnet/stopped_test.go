@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/testnet"
@@ -94,7 +95,7 @@ func TestCallsOfStoppedPeersReturn(t *testing.T) {
 				last, panicked := arguments{
 					waiting, "7", 1, id, fastpay.StageFinalized, alice.Address(), orderOf(bob, 1), asked, &asked, &client.KeptRequest{Request: request.Request{Note: "7"}},
 					io.Discard, tx, []fastpay.Payment{{Tx: tx}}, []*fastpay.QC{qc}, []*ecdsa.PrivateKey{key}, v.File().Assets[0], uint256.NewInt(1),
-					client.InvoiceFilter{Limit: 1}, client.RequestFilter{Limit: 1},
+					client.InvoiceFilter{Limit: 1}, client.RequestFilter{Limit: 1}, &orders.Order{Match: &orders.Match{Note: "7"}},
 				}.call(value)
 				assert.Nil(t, panicked, name)
 				assert.NoError(t, waiting.Err(), "%s waits", name)

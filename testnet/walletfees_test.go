@@ -3,6 +3,7 @@ package testnet_test
 import (
 	"context"
 	"encoding/csv"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -85,9 +86,9 @@ func walletsPayFees(t *testing.T, ctx context.Context, lane netfile.Lane) {
 	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(sheet.String(), "\ufeff"))).ReadAll()
 	require.NoError(t, err)
 	require.Len(t, rows, 3)
-	last := len(rows[0]) - 2
-	require.Equal(t, []string{"fee", "fee_paid"}, rows[0][last:])
-	require.Equal(t, []string{netfile.FormatAmount(fees.Base, 6), "0.00"}, rows[2][last:])
+	column := slices.Index(rows[0], "fee")
+	require.Equal(t, []string{"fee", "fee_paid"}, rows[0][column:column+2])
+	require.Equal(t, []string{netfile.FormatAmount(fees.Base, 6), "0.00"}, rows[2][column:column+2])
 }
 
 // An ordinary network without fees adopts them with a committee change, and no peer is restarted.
