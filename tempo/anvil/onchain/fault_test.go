@@ -88,9 +88,11 @@ func TestSponsorRunsDry(t *testing.T) {
 
 		n.setBalance(testnet.FeeToken, n.sponsors[home.Name], testnet.SponsorBalance)
 		n.until("the account is seen to have money", func() bool { return !sponsorEmpty(t, home) })
-		n.until("the validator is chosen to submit again", func() bool {
-			return !slices.ContainsFunc(home.Node.Members(n.Committee().ID()), func(m p2p.MemberInfo) bool { return len(m.Lacks) > 0 })
-		})
+		for _, p := range n.Peers { // a validator that has not received the news would submit first
+			n.until(p.Name+" knows that the validator can submit again", func() bool {
+				return !slices.ContainsFunc(p.Node.Members(n.Committee().ID()), func(m p2p.MemberInfo) bool { return len(m.Lacks) > 0 })
+			})
+		}
 		n.waitStage(n.pay("alice", "bob", 1), fastpay.StageFinalized)
 		require.Positive(t, submissions(t, home))
 		n.balances(map[string]uint64{"alice": 4, "bob": 16})
