@@ -1,0 +1,1 @@
+function e(e){let[t]=new Uint8Array(e);return new TextDecoder(t===255?`utf-16le`:t===254?`utf-16be`:`utf-8`).decode(e)}export{e as t};

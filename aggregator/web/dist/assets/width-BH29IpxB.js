@@ -1,1 +1,0 @@
-import{Qn as e,er as t}from"./index-DHTVI4-C.js";function n(n){let[r,i]=t(0);return e(()=>{let e=n.current;if(!e)return;i(e.clientWidth);let t=new ResizeObserver(()=>i(e.clientWidth));return t.observe(e),()=>t.disconnect()},[n]),r}export{n as t};
