@@ -15,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/link"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
@@ -90,6 +91,7 @@ type Config struct {
 	// the rest of the file.
 	EditFile       func(f *netfile.File)
 	EditChain      func(cfg *devchain.Config)
+	EditPeer       func(name string, cfg *peer.Config)
 	EditValidator  func(name string, cfg *validator.Config)
 	EditClient     func(name string, cfg *client.Config)
 	EditAggregator func(name string, cfg *aggregator.Config)

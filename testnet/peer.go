@@ -95,6 +95,9 @@ func (n *Network) peerConfig(p *Peer, fs vfs.FS) (peer.Config, error) {
 	if p.Role == p2p.RoleAggregator {
 		cfg.Clock = archive.Clock
 	}
+	if n.cfg.EditPeer != nil {
+		n.cfg.EditPeer(p.Name, &cfg)
+	}
 	if n.cfg.Tracer == nil {
 		return cfg, nil
 	}

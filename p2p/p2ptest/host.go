@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"sync/atomic"
+	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/libp2p/go-libp2p"
@@ -20,9 +21,12 @@ type Host struct {
 	name     string
 	identity p2p.Identity
 
-	ip     net.IP  // guarded by net.mu
-	port   int     // guarded by net.mu
-	socket *socket // of the most recent node; guarded by net.mu
+	// These fields are guarded by net.mu.
+	ip     net.IP
+	port   int
+	socket *socket // of the most recent node
+	delay  time.Duration
+	loss   float64
 }
 
 // Name returns the host's name.
@@ -64,6 +68,14 @@ func (h *Host) Kill() {
 	if h.socket != nil {
 		h.socket.powered.Store(false)
 	}
+}
+
+// Degrade makes the host's link delay each packet and lose a share of them, from 0 to 1, in both directions. Zeros
+// restore the link.
+func (h *Host) Degrade(delay time.Duration, loss float64) {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.delay, h.loss = delay, loss
 }
 
 // Move gives the host a new address. A running node is cut off as by [Host.Kill], and the next node uses the new

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"sync"
 	"time"
@@ -36,6 +37,7 @@ type Net struct {
 
 	mu        sync.Mutex // guards the fields below and the hosts
 	cut       map[pair]bool
+	random    *rand.Rand // decides which packets a degraded link loses
 	hosts     map[string]*Host
 	byAddr    map[string]*Host // by address and port
 	addresses int              // number of addresses assigned so far
@@ -59,12 +61,13 @@ func NewNet(roundTrip time.Duration) *Net {
 	}
 	n := &Net{
 		cut:    make(map[pair]bool),
+		random: rand.New(rand.NewPCG(uint64(roundTrip), 0)),
 		hosts:  make(map[string]*Host),
 		byAddr: make(map[string]*Host),
 	}
 	oneWay := roundTrip / 2
 	n.sim = &simnet.Simnet{
-		LatencyFunc: func(*simnet.Packet) time.Duration { return oneWay },
+		LatencyFunc: func(p *simnet.Packet) time.Duration { return oneWay + n.delay(p) },
 		Logger:      slog.New(slog.NewTextHandler(io.Discard, nil)), // would log packets to stopped hosts
 	}
 	n.sim.Start()
@@ -135,10 +138,23 @@ func (n *Net) Close() { n.sim.Close() }
 // Settle waits until the timers of stopped nodes have expired. Call it last in a bubble, where it takes no real time.
 func Settle() { time.Sleep(30 * time.Second) }
 
+// delay returns the time that the links of its sender and its receiver add to a packet.
+func (n *Net) delay(p *simnet.Packet) (sum time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, addr := range []net.Addr{p.From, p.To} {
+		if h := n.byAddr[addr.String()]; h != nil {
+			sum += h.delay
+		}
+	}
+	return sum
+}
+
 // connects reports whether a packet from a running host reaches an address.
 func (n *Net) connects(from *Host, to net.Addr) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	host := n.byAddr[to.String()]
-	return host != nil && host.socket != nil && host.socket.powered.Load() && !n.cut[pairOf(from.name, host.name)]
+	return host != nil && host.socket != nil && host.socket.powered.Load() && !n.cut[pairOf(from.name, host.name)] &&
+		n.random.Float64() < (1-from.loss)*(1-host.loss)
 }
