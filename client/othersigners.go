@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -24,7 +24,7 @@ type signerGuard struct {
 	client *Client
 	source historySource
 
-	mu           sync.Mutex // guards the fields below
+	mu           wake.Mutex // guards the fields below
 	historyKnown bool
 	historyEnd   uint64                        // finalized block when the history became known; payments settled up to it are history
 	historyTime  uint64                        // chain time of that block

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
@@ -63,7 +63,7 @@ type Requests struct {
 	minimum map[common.Address]uint256.Int // the network's minimum amount, by token
 	shop    *shopSigner
 
-	mu            sync.Mutex // held during writes, so that a note is used only once
+	mu            wake.Mutex // held during writes, so that a note is used only once
 	byNote        map[common.Hash]KeptRequest
 	creationTimes map[int64]bool // in Unix microseconds
 	legacy        []common.Hash  // notes of requests that an earlier version stored without paidBefore

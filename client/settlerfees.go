@@ -5,12 +5,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -39,7 +39,7 @@ type feeRecord struct {
 type feeLedger struct {
 	c *Client
 
-	mu      sync.Mutex
+	mu      wake.Mutex
 	records map[common.Hash]feeRecord
 	total   uint256.Int // of all records
 	held    uint256.Int // of those that are held

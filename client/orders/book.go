@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
@@ -96,7 +95,7 @@ type Book struct {
 	queued    wake.Signal // there are new messages
 	rescan    wake.Signal // a scan is due although the Board has not changed
 
-	mu          sync.Mutex // guards the fields below
+	mu          wake.Mutex // guards the fields below
 	payees      map[common.Address]bool
 	added       []common.Address // new payees whose existing payments are still to be scanned
 	open        map[fastpay.ID]*openOrder

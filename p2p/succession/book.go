@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
@@ -31,7 +30,7 @@ type Book struct {
 
 	changed wake.Broadcast
 
-	mu            sync.Mutex
+	mu            wake.Mutex
 	wantProposals bool // this peer's operator approves proposals
 
 	// The remaining fields concern the successor of the last committee.
