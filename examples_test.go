@@ -22,6 +22,7 @@ var noExample = map[string]string{
 	"tempo/devnode/devnodetest":         "its functions take a testing.TB",
 	"tempo/conformance":                 "it contains only tests",
 	"tempo/anvil/onchain":               "it contains only tests",
+	"testnet/search":                    "it contains only tests",
 	"testnet/processes":                 "it requires a built allegro program; allegro testnet shows its use",
 }
 

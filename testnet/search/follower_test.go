@@ -1,0 +1,70 @@
+//go:build e2e
+
+package search
+
+import (
+	"slices"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
+
+// follower is a peer whose Board follows the chain. A ledger has no history, so the follower sees three blocks: the first
+// ledger, a block with all transactions, and an empty block at the current tick.
+type follower struct {
+	*peer
+	final ledger // at the Board's finalized block
+}
+
+const (
+	transactionBlock = 2
+	newestBlock      = 3
+)
+
+// newFollower returns a peer that has just started, and has yet to read its lanes.
+func (n *network) newFollower(e evidence, l ledger) *follower {
+	f := &follower{n.newPeer(evidence{}), l}
+	newest := fastpay.Block{Number: newestBlock, Time: timeOf(l.tick)}
+	f.board.ApplyChain(fastpay.ChainView{Latest: newest, Finalized: newest})
+	f.receive(e)
+	return f
+}
+
+// receipt returns the outcome of a used slot.
+func (f *follower) receipt(l *ledger, a account, seq uint8) tx76.Outcome {
+	var use slotUse
+	for i := range l.used.all() {
+		if p := f.payments[i]; p.from == a && p.seq == seq {
+			use = slotUse{byPayment: true, settled: l.settled.has(i), payment: uint8(i)}
+		}
+	}
+	o := f.outcome(a, seq, use)
+	o.BlockNumber, o.BlockTime = transactionBlock, timeOf(0)
+	return o
+}
+
+// answer answers the Board's questions as package replica does, and reports whether there were any.
+func (f *follower) answer() bool {
+	questions, at := f.board.Questions(payers), f.board.Finalized()
+	for _, q := range questions {
+		a := account(slices.Index(f.addresses[:], q.Lane.Sender))
+		nonce := uint64(f.final.nonce[a])
+		missing := f.board.NoteNonce(q.Lane, nonce, at)
+		if q.Balance {
+			f.board.NoteHolding(q.Lane, tx76.Holding{Nonce: nonce, Balance: units(f.final.balance[a])}, at)
+		}
+		for _, seq := range missing {
+			f.board.NoteOutcome(f.receipt(&f.final, a, uint8(seq)))
+		}
+	}
+	return len(questions) > 0
+}
+
+// untilAnswered calls query, and again after each answer to the questions that the Board then has. Some questions remain
+// open until a later block is final, so the rounds are bounded: one reads the nonces, and each other one a balance.
+func (f *follower) untilAnswered(query func()) {
+	query()
+	for round := 0; round <= payers && f.answer(); round++ {
+		query()
+	}
+}

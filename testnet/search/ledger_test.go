@@ -1,0 +1,89 @@
+//go:build e2e
+
+package search
+
+// ledger is the reference model of the chain's state. It uses no code of the product.
+type ledger struct {
+	accounts
+	used    set // payments that have taken their slot
+	settled set // those of them that did not revert
+}
+
+// accounts is the part of a ledger that a validator reads.
+type accounts struct {
+	tick    uint8
+	balance [payers]uint16
+	nonce   [payers]uint8
+	last    [payers]slotUse // of the slot below the nonce
+}
+
+// slotUse says what took a slot: a payment or, for the zero value, a foreign transaction.
+type slotUse struct {
+	byPayment, settled bool
+	payment            uint8
+}
+
+// firstLedger returns the state in which every search starts.
+func (n *network) firstLedger() (l ledger) {
+	copy(l.balance[:], n.balances)
+	return l
+}
+
+// execute submits a payment. It reports whether the chain included it, in which case it either settled or reverted.
+func (n *network) execute(l *ledger, i int) (included bool) {
+	p := n.payments[i]
+	if p.seq != l.nonce[p.from] || p.expiry <= l.tick {
+		return false
+	}
+	funded := l.balance[p.from] >= p.amount
+	l.takeSlot(p.from, slotUse{byPayment: true, settled: funded, payment: uint8(i)})
+	l.used |= only(i)
+	if funded {
+		l.settled |= only(i)
+		l.balance[p.from] -= p.amount
+		if p.to != shop {
+			l.balance[p.to] += p.amount
+		}
+	}
+	return true
+}
+
+// settle returns the ledger after a payment, and reports whether the payment settles.
+func (n *network) settle(l ledger, i int) (ledger, bool) {
+	included := n.execute(&l, i)
+	return l, included && l.settled.has(i)
+}
+
+func (l *ledger) takeSlot(a account, use slotUse) {
+	l.nonce[a]++
+	l.last[a] = use
+}
+
+// live returns those of the payments that have not expired and whose slots are unused.
+func (n *network) live(l *accounts, payments set) (live set) {
+	for i := range payments.all() {
+		if p := n.payments[i]; p.seq >= l.nonce[p.from] && p.expiry > l.tick {
+			live |= only(i)
+		}
+	}
+	return live
+}
+
+// canSettle reports whether some sequence of the given payments settles payment i.
+func (n *network) canSettle(from ledger, payments set, i int) bool {
+	seen := make(map[set]bool)
+	var try func(ledger) bool
+	try = func(l ledger) bool {
+		if _, ok := n.settle(l, i); ok {
+			return true
+		}
+		seen[l.settled] = true
+		for j := range payments.all() {
+			if next, ok := n.settle(l, j); ok && !seen[next.settled] && try(next) {
+				return true
+			}
+		}
+		return false
+	}
+	return try(from)
+}
