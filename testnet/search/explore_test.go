@@ -32,11 +32,14 @@ type search struct {
 	ready     map[situation]set
 	plans     map[planKey]int
 	drafts    map[fastpay.ID]*fastpay.Tx // signed by the wallet, but not necessarily sent
+	accepted  map[observer][]reliance
+	failures  map[settlement]string
 	checked   checked
 
 	violation     string // the first one
 	truncated     bool   // a payment of the wallet was omitted because the universe is full
 	everCertified set
+	everAccepted  set
 }
 
 // situation is a block with all evidence that exists.
@@ -50,6 +53,7 @@ func newSearch(t testing.TB, u universe) *search {
 		network: newNetwork(t, u), rng: rand.New(rand.NewPCG(1, 2)), states: newStateQueue(),
 		decisions: make(map[decisionKey]decisions), voters: make(map[voter]decisions), ready: make(map[situation]set),
 		plans: make(map[planKey]int), drafts: make(map[fastpay.ID]*fastpay.Tx),
+		accepted: make(map[observer][]reliance), failures: make(map[settlement]string),
 	}
 }
 

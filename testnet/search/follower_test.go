@@ -17,15 +17,55 @@ type follower struct {
 }
 
 const (
-	transactionBlock = 2
-	newestBlock      = 3
+	firstBlock = 1 + iota
+	transactionBlock
+	newestBlock
 )
 
-// newFollower returns a peer that has just started, and has yet to read its lanes.
-func (n *network) newFollower(e evidence, l ledger) *follower {
+// observer describes a follower.
+type observer struct {
+	evidence
+	ledger  ledger // at the newest block
+	history history
+}
+
+// history is the way in which a follower has reached the newest block.
+type history uint8
+
+const (
+	started        history = iota // it starts there, then receives its evidence, and has yet to read any lane
+	followed                      // it receives its evidence and reads its lanes at the first block, and sees the others later
+	awaitsFinality                // like followed, but only the first block is final
+)
+
+func (h history) String() string {
+	return [...]string{"has just started", "has followed the chain", "has followed the chain without finality"}[h]
+}
+
+func (n *network) newFollower(o observer) *follower {
+	newest := fastpay.Block{Number: newestBlock, Time: timeOf(o.ledger.tick)}
+	if o.history == started {
+		return n.startFollower(o.evidence, o.ledger, newest)
+	}
+	first := fastpay.Block{Number: firstBlock, Time: timeOf(0)}
+	f := n.startFollower(o.evidence, n.firstLedger(), first)
+	f.answer()
+	view := fastpay.ChainView{Latest: newest, Finalized: first}
+	if o.history == followed {
+		view.Finalized, f.final = newest, o.ledger
+	}
+	for a := range account(payers) {
+		for seq := range o.ledger.nonce[a] {
+			view.Outcomes = append(view.Outcomes, f.receipt(&o.ledger, a, seq))
+		}
+	}
+	f.board.ApplyChain(view)
+	return f
+}
+
+func (n *network) startFollower(e evidence, l ledger, at fastpay.Block) *follower {
 	f := &follower{n.newPeer(evidence{}), l}
-	newest := fastpay.Block{Number: newestBlock, Time: timeOf(l.tick)}
-	f.board.ApplyChain(fastpay.ChainView{Latest: newest, Finalized: newest})
+	f.board.ApplyChain(fastpay.ChainView{Latest: at, Finalized: at})
 	f.receive(e)
 	return f
 }

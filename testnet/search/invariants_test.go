@@ -14,6 +14,7 @@ type checked struct {
 	funds    once[execution]
 	progress once[voter]
 	liveness once[voter]
+	payees   once[laggingPayee]
 }
 
 type once[K comparable] map[K]struct{}
@@ -35,6 +36,7 @@ func (s *search) checkState(st *state, now situation) {
 	if s.checked.safety.first(now) {
 		s.checkSafety(now.certified, &s.chain.values[now.block])
 	}
+	s.checkSettlement(st, now)
 	if s.wallet != nil {
 		s.checkWallet(st, now)
 	}

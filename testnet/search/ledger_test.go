@@ -69,6 +69,16 @@ func (n *network) live(l *accounts, payments set) (live set) {
 	return live
 }
 
+// livePath reports whether a payment and its pending predecessors are live.
+func (n *network) livePath(l *accounts, i int) bool {
+	for ; i >= 0 && n.live(l, only(i)) != 0; i = n.payments[i].below {
+		if p := n.payments[i]; p.seq == l.nonce[p.from] {
+			return true
+		}
+	}
+	return false
+}
+
 // canSettle reports whether some sequence of the given payments settles payment i.
 func (n *network) canSettle(from ledger, payments set, i int) bool {
 	seen := make(map[set]bool)

@@ -22,8 +22,8 @@ func TestUniverses(t *testing.T) {
 	}
 	for _, u := range universes {
 		t.Run(u.name, func(t *testing.T) {
-			if s := explore(t, u); s.everCertified == 0 {
-				t.Error("no payment is ever certified, so the universe tests nothing")
+			if s := explore(t, u); s.everAccepted == 0 {
+				t.Error("no payment is ever accepted, so the universe tests nothing")
 			}
 		})
 	}

@@ -115,7 +115,7 @@ func (s *search) readyPayments(now situation) set {
 	if ok {
 		return ready
 	}
-	f := s.newFollower(evidence{qcs: now.certified, txs: now.signed}, s.chain.values[now.block].ledger)
+	f := s.newFollower(observer{evidence{qcs: now.certified, txs: now.signed}, s.chain.values[now.block].ledger, started})
 	f.untilAnswered(func() {
 		ready = 0
 		for i := range now.certified.all() {
