@@ -6,8 +6,9 @@
 // order, read different blocks, and know any part of the evidence, which also covers crashes. A dishonest validator votes
 // for everything. Payers equivocate, and anybody submits payments to the chain.
 //
-// The product's code makes every decision. The invariants use only this package's reference ledger.
+// The product's code votes, plans, accepts, cosigns and orders settlements. The invariants use only this package's
+// reference ledger, which also stands in for the vault contract.
 //
-// The search omits several assets, token policies, reorganizations, eviction, time below a tick of 100 seconds, and all
-// code that performs I/O.
+// The search omits several assets, token policies, surcharges, deposits, reorganizations, eviction, time below a tick of
+// 100 seconds, and all code that performs I/O.
 package search

@@ -82,7 +82,8 @@ func (s *search) snapshotID(l accounts) uint16 {
 
 // situationOf returns the newest block of a state, with its evidence.
 func (s *search) situationOf(st *state) situation {
-	return situation{s.certifiedBy(st.votes[:len(s.honest)]), st.signed, st.head()}
+	certified := s.certifiedBy(st.votes[:len(s.honest)]) | s.forgeable(s.chain.values[st.head()].tick)
+	return situation{certified, st.signed, st.head()}
 }
 
 // voterAt returns an honest validator of a state, as it would be at a block.

@@ -90,8 +90,8 @@ func (f *follower) answer() bool {
 		a := account(slices.Index(f.addresses[:], q.Lane.Sender))
 		nonce := uint64(f.final.nonce[a])
 		missing := f.board.NoteNonce(q.Lane, nonce, at)
-		if q.Balance {
-			f.board.NoteHolding(q.Lane, tx76.Holding{Nonce: nonce, Balance: units(f.final.balance[a])}, at)
+		if q.Balance || f.vault {
+			f.board.NoteHolding(q.Lane, tx76.Holding{Nonce: nonce, Balance: units(f.final.balance[a]), Exiting: f.final.exitDue[a] > 0}, at)
 		}
 		for _, seq := range missing {
 			f.board.NoteOutcome(f.receipt(&f.final, a, uint8(seq)))

@@ -10,11 +10,12 @@ import (
 
 // checked records the arguments for which each costly check has run.
 type checked struct {
-	safety   once[situation]
-	funds    once[execution]
-	progress once[voter]
-	liveness once[voter]
-	payees   once[laggingPayee]
+	cosigners once[cosigner]
+	safety    once[situation]
+	funds     once[execution]
+	progress  once[voter]
+	liveness  once[voter]
+	payees    once[laggingPayee]
 }
 
 type once[K comparable] map[K]struct{}
@@ -37,6 +38,9 @@ func (s *search) checkState(st *state, now situation) {
 		s.checkSafety(now.certified, &s.chain.values[now.block])
 	}
 	s.checkSettlement(st, now)
+	if s.vault {
+		s.checkCosigning(st, now)
+	}
 	if s.wallet != nil {
 		s.checkWallet(st, now)
 	}
@@ -64,14 +68,17 @@ func (s *search) checkStep(from *state, now situation, next *step) {
 		if !s.chain.values[next.to.head()].settled.has(next.payment) && !s.exempt(before, p.from, 0) {
 			s.violate("I8: an honest submitter sends %s, and it reverts", p.name)
 		}
-		if s.premature+s.outflows+s.handover == 0 {
+		if before.premature+s.outflows+s.handover == 0 { // otherwise a pending credit may not have counted
 			s.checkSpendable(execution{now.certified, s.snapshotOf[now.block], s.snapshotOf[next.to.head()]})
 		}
 	}
 }
 
-// checkVote checks an honest validator's vote against its earlier ones.
+// checkVote checks an honest validator's vote against the required fee and its earlier votes.
 func (s *search) checkVote(earlier set, p *payment) {
+	if p.fee < s.fee {
+		s.violate("an honest validator votes for %s, whose fee is too low", p.name)
+	}
 	if rivals := p.convictsValidator & earlier; rivals != 0 {
 		s.violate("I10: the votes for %s and %s convict an honest validator", p.name, s.names(rivals))
 	}
@@ -85,8 +92,8 @@ func (s *search) checkSafety(certified set, b *block) {
 		funds, debits := b.balance[a], uint16(0)
 		for i := range live.all() {
 			if p := s.payments[i]; p.from == a {
-				lane, debits = append(lane, i), debits+p.amount
-			} else if p.to == a {
+				lane, debits = append(lane, i), debits+p.debit()
+			} else if p.credits(a) {
 				funds += p.amount
 			}
 		}

@@ -7,6 +7,7 @@ type ledger struct {
 	accounts
 	used    set // payments that have taken their slot
 	settled set // those of them that did not revert
+	exited  [payers]bool
 }
 
 // accounts is the part of a ledger that a validator reads.
@@ -15,6 +16,7 @@ type accounts struct {
 	balance [payers]uint16
 	nonce   [payers]uint8
 	last    [payers]slotUse // of the slot below the nonce
+	exitDue [payers]uint8   // the tick from which a pending exit can be completed, or 0
 }
 
 // slotUse says what took a slot: a payment or, for the zero value, a foreign transaction.
@@ -29,19 +31,20 @@ func (n *network) firstLedger() (l ledger) {
 	return l
 }
 
-// execute submits a payment. It reports whether the chain included it, in which case it either settled or reverted.
+// execute submits a payment. It reports whether the chain included it, in which case it either settled or reverted. A
+// vault skips a payment instead of reverting it, and requires a quorum, which the caller must check.
 func (n *network) execute(l *ledger, i int) (included bool) {
 	p := n.payments[i]
-	if p.seq != l.nonce[p.from] || p.expiry <= l.tick {
+	funded := l.balance[p.from] >= p.debit()
+	if p.seq != l.nonce[p.from] || n.expired(&l.accounts, p) || n.vault && !funded {
 		return false
 	}
-	funded := l.balance[p.from] >= p.amount
 	l.takeSlot(p.from, slotUse{byPayment: true, settled: funded, payment: uint8(i)})
 	l.used |= only(i)
 	if funded {
 		l.settled |= only(i)
-		l.balance[p.from] -= p.amount
-		if p.to != shop {
+		l.balance[p.from] -= p.debit()
+		if p.to != shop && !p.payout {
 			l.balance[p.to] += p.amount
 		}
 	}
@@ -59,10 +62,29 @@ func (l *ledger) takeSlot(a account, use slotUse) {
 	l.last[a] = use
 }
 
+// expired reports whether no later block can execute a payment. A vault also refuses one that outlives its epoch.
+func (n *network) expired(l *accounts, p *payment) bool {
+	return p.expiry <= l.tick || n.vault && n.handover > 0 && p.committee == 0 && p.expiry > n.handover
+}
+
+// advanceExit returns the ledger after an account has requested an exit or completed one that is due, and reports whether
+// it can do either.
+func (n *network) advanceExit(l ledger, a account) (ledger, bool) {
+	switch due := l.exitDue[a]; {
+	case l.exited[a] || l.tick < due:
+		return l, false
+	case due == 0:
+		l.exitDue[a] = l.tick + n.maxLife
+	default:
+		l.balance[a], l.exitDue[a], l.exited[a] = 0, 0, true
+	}
+	return l, true
+}
+
 // live returns those of the payments that have not expired and whose slots are unused.
 func (n *network) live(l *accounts, payments set) (live set) {
 	for i := range payments.all() {
-		if p := n.payments[i]; p.seq >= l.nonce[p.from] && p.expiry > l.tick {
+		if p := n.payments[i]; p.seq >= l.nonce[p.from] && !n.expired(l, p) {
 			live |= only(i)
 		}
 	}

@@ -19,7 +19,7 @@ func (s *search) checkWallet(st *state, now situation) {
 // or its last payment is still waiting, and in any case once everything has expired.
 func (s *search) checkNextPayment(v voter) {
 	l := s.accounts.values[v.snapshot]
-	if l.balance[alice] == 0 {
+	if l.balance[alice] <= s.fee {
 		return
 	}
 	for _, l.tick = range []uint8{l.tick, lateTick} {

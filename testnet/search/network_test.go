@@ -4,6 +4,7 @@ package search
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -25,7 +26,7 @@ const (
 	epochStart  = 1_000
 	firstTick   = epochStart + tickSeconds
 	epochEnd    = firstTick + 1_000*tickSeconds
-	maxLife     = 40 // ticks
+	longLife    = 40 // ticks
 	maxFee      = 20_000_000_000
 )
 
@@ -74,13 +75,18 @@ func newNetwork(t testing.TB, u universe) *network {
 	if u.honest == nil {
 		u.honest, u.dishonest = []uint64{1, 1, 1}, 1
 	}
+	u.maxLife = cmp.Or(u.maxLife, longLife)
 	n := &network{universe: u, t: t, byID: make(map[fastpay.ID]int), byName: make(map[string]int)}
 	for a := range n.keys {
 		key, err := crypto.ToECDSA(hashOf("account", a).Bytes())
 		n.must(err)
 		n.keys[a], n.addresses[a] = key, crypto.PubkeyToAddress(key.PublicKey)
 	}
-	n.appoint(n.newMembers())
+	if members := n.newMembers(); u.vault {
+		n.appointInVault(members)
+	} else {
+		n.appoint(members)
+	}
 	for _, p := range u.payments {
 		n.add(p, n.sign(n.envelope(p), p.from))
 	}
@@ -112,7 +118,7 @@ func (n *network) newMembers() []fastpay.Member {
 	return members
 }
 
-// appoint creates the committees and the rules.
+// appoint creates the committees and the rules of ordinary accounts.
 func (n *network) appoint(members []fastpay.Member) {
 	times := []uint64{epochStart, epochEnd}
 	if n.handover > 0 {
@@ -123,14 +129,14 @@ func (n *network) appoint(members []fastpay.Member) {
 		n.must(err)
 		n.committees = append(n.committees, c)
 	}
-	n.rules = n.newRules(maxLife)
+	n.rules = n.newRules()
 }
 
 // newRules returns the rules of a network file that lists the committees.
-func (n *network) newRules(maxLife uint8) *fastpay.Rules {
+func (n *network) newRules() *fastpay.Rules {
 	rules, err := fastpay.NewRules(fastpay.Config{
 		Committees: n.committees, Assets: []fastpay.Asset{{Address: usd, MinAmount: units(1)}}, MaxFees: []uint256.Int{*uint256.NewInt(maxFee)},
-		MinSettle: tickSeconds, DefaultLife: uint64(max(n.life, 2)) * tickSeconds, MaxLife: uint64(maxLife) * tickSeconds,
+		MinSettle: tickSeconds, DefaultLife: uint64(max(n.life, 2)) * tickSeconds, MaxLife: uint64(n.maxLife) * tickSeconds,
 	})
 	n.must(err)
 	return rules
@@ -154,6 +160,7 @@ func (n *network) envelope(p spec) fastpay.Envelope {
 	e := fastpay.Envelope{
 		ChainID: chainID, CommitteeID: c.ID(), Asset: usd, Sender: lane.Sender, Seq: uint64(p.seq), Recipient: n.addresses[p.to],
 		Amount: units(p.amount), MaxFee: n.rules.MaxFeeFor(c), ValidBefore: timeOf(p.expiry), Note: fastpay.NoteHash(p.name),
+		Fee: units(p.fee), Payout: p.payout,
 	}
 	if p.restart > 0 {
 		e.Restart = timeOf(p.restart)
@@ -234,6 +241,8 @@ func (n *network) signVotes(p *payment) {
 		p.qcs[1] = p.qcs[0]
 	}
 }
+
+func (n *network) paymentOf(tx *fastpay.Tx) *payment { return n.payments[n.byID[tx.ID()]] }
 
 // all returns the payments that have been added.
 func (n *network) all() set { return only(len(n.payments)) - 1 }

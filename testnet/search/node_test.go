@@ -23,7 +23,7 @@ func (n *network) outcome(a account, seq uint8, use slotUse) tx76.Outcome {
 		o.Attempted = p.tx.ID()
 		return o
 	}
-	o.Success, o.Plain = true, 1
+	o.Success, o.Plain, o.VaultFee = true, 1, units(p.fee)
 	o.Transfers = []tx76.MemoTransfer{{Token: usd, From: lane.Sender, To: n.addresses[p.to], Amount: units(p.amount), Memo: p.tx.ID()}}
 	return o
 }
@@ -35,6 +35,7 @@ func (n *network) snapshot(l *accounts) *fastpay.Snapshot {
 		last := n.outcome(a, l.nonce[a]-1, l.last[a]) // ignored at nonce 0
 		state, err := fastpay.NewAccount(n.lane(a), units(l.balance[a]), uint64(l.nonce[a]), &last)
 		n.must(err)
+		state.Exiting = l.exitDue[a] > 0
 		s.SetAccount(n.lane(a), state)
 		for _, payee := range n.addresses {
 			s.SetPolicy(fastpay.Transfer{Asset: usd, Sender: n.addresses[a], Recipient: payee}, nil)

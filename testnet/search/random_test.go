@@ -15,6 +15,7 @@ type generator struct {
 }
 
 // randomUniverse returns the universe of a seed. Its payments equivocate, follow and cite each other, and restart lanes.
+// Odd seeds select a vault.
 func randomUniverse(seed uint64) universe {
 	g := generator{rand.New(rand.NewPCG(seed, 0xa11e6)), universe{partial: 100_000}}
 	for range 1 + g.IntN(3) {
@@ -22,11 +23,10 @@ func randomUniverse(seed uint64) universe {
 	}
 	g.balances[alice] = max(g.balances[alice], 10)
 	g.ticks, g.blocks = g.below(4), g.below(3)
-	if g.blocks > 0 && g.chance(25) {
-		g.premature = 1
-	}
-	if g.chance(20) {
-		g.outflows, g.outflowsBy = 1, []account{g.payer()}
+	if g.vault = seed%2 == 1; g.vault {
+		g.vaultBounds()
+	} else {
+		g.accountBounds()
 	}
 	if g.ticks > 1 && g.chance(10) {
 		g.handover = 1 + g.below(g.ticks-1)
@@ -37,6 +37,22 @@ func randomUniverse(seed uint64) universe {
 		}
 	}
 	return g.universe
+}
+
+func (g *generator) accountBounds() {
+	if g.blocks > 0 && g.chance(25) {
+		g.premature = 1
+	}
+	if g.chance(20) {
+		g.outflows, g.outflowsBy = 1, []account{g.payer()}
+	}
+}
+
+func (g *generator) vaultBounds() {
+	g.fee = uint16(g.IntN(2))
+	if g.ticks > 1 && g.chance(40) {
+		g.maxLife, g.exits = 2, []account{g.payer()}
+	}
 }
 
 func pick[T any](rng *rand.Rand, values []T) T { return values[rng.IntN(len(values))] }
@@ -57,6 +73,12 @@ func (g *generator) payment() spec {
 	}
 	if g.handover > 0 && g.chance(50) {
 		p.committee = 1
+	}
+	if g.vault {
+		p.payout, p.fee = g.chance(15), g.fee
+		if g.chance(20) {
+			p.fee = uint16(g.IntN(3))
+		}
 	}
 	g.place(&p)
 	g.fund(&p)
@@ -109,7 +131,7 @@ func (g *generator) fund(p *spec) {
 			}
 		}
 	}
-	p.cites, p.amount = strings.Join(parents, " "), max(funds, 1)
+	p.cites, p.amount = strings.Join(parents, " "), max(funds, p.fee+1)-p.fee
 	if g.chance(60) {
 		p.amount = 1 + uint16(g.IntN(int(p.amount)))
 	}

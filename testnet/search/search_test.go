@@ -11,12 +11,12 @@ import (
 
 var (
 	large     = flag.Bool("large", false, "also search the large universes, which takes minutes")
-	random    = flag.Uint64("random", 10, "number of random universes")
+	random    = flag.Uint64("random", 40, "number of random universes")
 	firstSeed = flag.Uint64("seed", 0, "seed of the first random universe")
 )
 
 func TestUniverses(t *testing.T) {
-	universes := accountUniverses()
+	universes := append(accountUniverses(), vaultUniverses()...)
 	if *large {
 		universes = append(universes, largeUniverses()...)
 	}
@@ -47,7 +47,7 @@ func explore(t *testing.T, u universe) *search {
 		}
 		fmt.Fprintf(&b, "\nbalances of %s: %v", strings.Join(accountNames[:len(u.balances)], ", "), u.balances)
 		for _, p := range s.payments {
-			fmt.Fprintf(&b, "\n%s", p.spec)
+			fmt.Fprintf(&b, "\n%s", &p.spec)
 		}
 		t.Fatalf("%s%s", r.violation, &b)
 	}

@@ -52,7 +52,7 @@ func (s *search) checkSettlement(st *state, now situation) {
 			s.checkValidators(now.certified, now.signed, head.ledger)
 		}
 		// In ordinary accounts, I11 excepts a payee that cannot know the credits of a prematurely executed payment.
-		if at := &s.chain.values[read]; at.premature == 0 {
+		if at := &s.chain.values[read]; s.vault || at.premature == 0 {
 			s.checkPayees(now, at.ledger, head.ledger)
 		}
 	}
@@ -69,7 +69,7 @@ func (s *search) checkPayees(now situation, at, head ledger) {
 			for _, h := range [...]history{started, followed, awaitsFinality} {
 				o := observer{evidence{qcs: qcs, txs: txs}, at, h}
 				for _, r := range s.acceptedBy(o) {
-					if s.hasKnownFault(o, r, now.certified) {
+					if s.hasKnownFault(o, r, now.certified, &head) {
 						continue
 					}
 					if failure := s.failure(settlement{r, now.certified, head}); failure != "" {
@@ -99,9 +99,15 @@ func (s *search) acceptedBy(o observer) []reliance {
 			if r.deadline <= o.ledger.tick {
 				s.violate("I11: a payee with %s accepts %s after its deadline", s.describe(o.evidence), s.payments[i].name)
 			}
-			if !slices.Contains(all, r) {
-				all = append(all, r)
-				s.everAccepted |= only(i)
+			if slices.Contains(all, r) {
+				continue
+			}
+			all, s.everAccepted = append(all, r), s.everAccepted|only(i)
+			if !s.vault {
+				continue
+			}
+			if failure := f.proofFailure(closure); failure != "" {
+				s.violate("I11: a payee with %s accepts %s, but %s", s.describe(o.evidence), s.payments[i].name, failure)
 			}
 		}
 	})
@@ -114,7 +120,7 @@ func (f *follower) facts(tx *fastpay.Tx) (facts acceptance.Payment, closure []*f
 	b, e := f.board, tx.Envelope()
 	facts = acceptance.Payment{
 		Asset: e.Asset, Amount: e.Amount, Stage: b.Stage(tx.ID()), Proved: b.Proved(tx.ID()),
-		MinSettle: time.Duration(f.rules.MinSettle()) * time.Second,
+		InVault: f.vault, Payout: e.Payout, MinSettle: time.Duration(f.rules.MinSettle()) * time.Second,
 	}
 	if facts.Stage != fastpay.StageCertified {
 		return facts, nil
@@ -173,6 +179,11 @@ func (s *search) validatorFailure(o observer, certified set, i int) string {
 	if !complete {
 		return "finds no complete closure for " + p.name
 	}
+	if s.vault {
+		if failure := f.cosignFailure(closure); failure != "" {
+			return failure
+		}
+	}
 	r := f.rely(i, closure)
 	if r.deadline <= o.ledger.tick {
 		return fmt.Sprintf("gives up %s, which is live, at tick %d", p.name, r.deadline)
@@ -184,7 +195,7 @@ func (s *search) validatorFailure(o observer, certified set, i int) string {
 }
 
 // failure describes a way in which a closure fails to settle its payment before the deadline, or returns "". Others may
-// first settle any certified payments in any order, and the closure may be delayed until the last tick.
+// first settle any certified payments in any order or exit, and the closure may be delayed until the last tick.
 func (s *search) failure(k settlement) string {
 	if k.ledger.tick >= k.deadline || k.ledger.settled.has(k.payment) {
 		return ""
@@ -212,6 +223,13 @@ func (s *search) findFailure(k settlement) string {
 		delayed.tick = k.deadline - 1
 		if failure := after(delayed); failure != "" {
 			return failure
+		}
+	}
+	for _, a := range s.exits {
+		if l, ok := s.advanceExit(k.ledger, a); ok {
+			if failure := after(l); failure != "" {
+				return fmt.Sprint(failure, ", once ", a, " has requested or completed an exit")
+			}
 		}
 	}
 	for i := range k.certified.all() {

@@ -25,6 +25,7 @@ const (
 	hostileSubmission
 	slotTaken
 	accountEmptied
+	exitAdvances
 )
 
 // steps calls visit for each step from a state.
@@ -74,6 +75,13 @@ func (s *search) chainSteps(now situation, mine func(step, block)) {
 			s.submit(now, head, i, mine)
 		}
 	}
+	for _, a := range s.exits {
+		if l, ok := s.advanceExit(head.ledger, a); ok {
+			b := head
+			b.ledger = l
+			mine(step{kind: exitAdvances, account: a}, b)
+		}
+	}
 	if head.outflows < s.outflows {
 		for _, a := range s.outflowsBy {
 			b := head
@@ -92,14 +100,16 @@ func (s *search) chainSteps(now situation, mine func(step, block)) {
 
 // submit mines a block with a payment, if the chain includes it and the bounds allow it.
 func (s *search) submit(now situation, b block, i int, mine func(step, block)) {
-	if !s.execute(&b.ledger, i) {
+	if s.vault && !now.certified.has(i) || !s.execute(&b.ledger, i) {
 		return
 	}
 	p, next := s.payments[i], step{kind: honestSubmission, payment: i}
 	b.blocks++
 	if !s.readyPayments(now).has(i) {
 		next.kind = hostileSubmission
-		if b.premature++; b.premature > s.premature {
+		if s.vault {
+			b.premature = 1 // there is no bound, so the count would only multiply the states
+		} else if b.premature++; b.premature > s.premature {
 			return
 		}
 	}
@@ -146,6 +156,11 @@ func (s *search) explain(from *state, now situation, next *step) string {
 		return fmt.Sprint("a foreign transaction takes the next slot of ", next.account)
 	case accountEmptied:
 		return fmt.Sprint("a foreign transaction empties the account of ", next.account)
+	case exitAdvances:
+		if s.chain.values[next.to.head()].exited[next.account] {
+			return fmt.Sprint(next.account, " completes the exit")
+		}
+		return fmt.Sprint(next.account, " requests an exit")
 	}
 	line := "a block executes " + s.payments[next.payment].name
 	if next.kind == hostileSubmission {

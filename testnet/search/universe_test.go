@@ -20,6 +20,12 @@ type universe struct {
 	dishonest uint64   // weight of the validator that votes for everything
 	handover  uint8    // start of a second committee with the same validators; 0 for none
 	life      uint8    // default_life; at least 2
+	maxLife   uint8    // max_life, which is also a vault's exit delay; 0 selects a time that the search does not reach
+
+	// In a vault, the bounds premature and outflows do not apply: anybody submits certified payments in any order.
+	vault bool
+	fee   uint16    // required of every payment
+	exits []account // the accounts that can exit, once each
 
 	ticks      uint8     // empty blocks, each of which advances the time
 	blocks     uint8     // blocks that execute a payment
@@ -56,6 +62,8 @@ type spec struct {
 	name      string
 	from, to  account
 	amount    uint16
+	fee       uint16
+	payout    bool
 	seq       uint8
 	prev      string // the name of a payment, or one of the positions below
 	restart   uint8  // generation
@@ -72,7 +80,12 @@ const (
 	reverted = "the reverted " // followed by the name of a payment
 )
 
-func (p spec) String() string {
+func (p *spec) debit() uint16 { return p.amount + p.fee }
+
+// credits reports whether the payment adds to the balance of an account.
+func (p *spec) credits(a account) bool { return p.to == a && !p.payout }
+
+func (p *spec) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s pays %s %d in slot %d until tick %d", p.name, p.from, p.to, p.amount, p.seq, p.expiry)
 	clause := func(applies bool, words ...any) {
@@ -80,6 +93,8 @@ func (p spec) String() string {
 			b.WriteString(", " + fmt.Sprint(words...))
 		}
 	}
+	clause(p.fee > 0, "fee ", p.fee)
+	clause(p.payout, "as a payout")
 	clause(p.prev != genesis, "after ", p.prev)
 	clause(p.restart > 0, "generation ", p.restart)
 	clause(p.cites != "", "citing ", p.cites)

@@ -39,7 +39,7 @@ func (s *search) plan(k planKey) (tx *fastpay.Tx, committee int, err error) {
 	committee = slices.Index(s.committees, c)
 	e := fastpay.Envelope{
 		ChainID: chainID, CommitteeID: c.ID(), Asset: usd, Sender: s.addresses[alice], Recipient: s.addresses[shop],
-		Amount: units(k.amount), MaxFee: s.rules.MaxFeeFor(c), ValidBefore: min(now+s.rules.DefaultLife(), s.rules.End(c)),
+		Amount: units(k.amount), Fee: units(s.fee), MaxFee: s.rules.MaxFeeFor(c), ValidBefore: min(now+s.rules.DefaultLife(), s.rules.End(c)),
 	}
 	plan, err := p.ledgers[committee].Plan(e.Lane(), at, new(e.Debit()))
 	if p.requireRead(err); err != nil {
@@ -85,7 +85,7 @@ func (s *search) adopt(tx *fastpay.Tx, committee int) int {
 	}
 	p := spec{
 		name: fmt.Sprint("w", i), from: alice, to: shop, amount: uint16(e.Amount.Uint64()), seq: uint8(e.Seq), prev: foreign,
-		expiry: tickOf(e.ValidBefore), committee: committee,
+		fee: s.fee, expiry: tickOf(e.ValidBefore), committee: committee,
 	}
 	if e.Restart > 0 {
 		p.restart = tickOf(e.Restart)
