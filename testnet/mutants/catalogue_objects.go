@@ -1,0 +1,54 @@
+package main
+
+// The Board counts the votes of a QC again. These edits make it rely on the verification.
+var (
+	trustQC = boardVotes.before("AddQC", "if known {", `if !rec.proved() { rec.weight = rec.committee.Quorum();
+		if !rec.final { b.toggleProof(rec) }; b.paths.resolved(rec); b.certify(rec); b.markChanged(rec) }`)
+	assembleAnyQC = qc.never("NewQC", "qc.weight < c.Quorum()")
+)
+
+// objects are the mutants of section 1.
+var objects = []mutant{
+	behavior("quorum", "1: a quorum is more than two thirds of the weight",
+		file("fastpay/committee.go").replace("QuorumOf", "2*total/3 + 1", "(total+1)/2")),
+	behavior("chain-id", "1: a payment is for the committee's chain",
+		envelope.never("check", "e.ChainID != c.ChainID()")),
+	behavior("recipient", "1: the recipient is not zero, a token or a virtual address",
+		envelope.before("check", "return checkRecipient(", "return nil")),
+	behavior("listed-asset", "1: the network file lists the asset", rules.never("checkPolicy", "!ok")),
+	behavior("listed-max-fee", "1: the network file lists max_fee",
+		rules.always("checkPolicy", "e.MaxFee.Eq(&r.cfg.MaxFees[i])")),
+	behavior("sponsor-as-payer", "1: the sender is not a sponsor",
+		rules.never("checkPolicy", "r.epochs.Load().sponsors[e.Sender]")),
+	behavior("payer-signature", "1: the signature is the sender's",
+		tx.never("verifyTx", "sender != body.Envelope.Sender")),
+	behavior("vote-signature", "1: every certificate verifies",
+		file("fastpay/sigcache.go").first("verify", "return true")),
+	behavior("qc-weight", "1: the signers of a QC weigh a quorum",
+		qc.never("verifyQC", "qc.weight < c.Quorum()"), trustQC, assembleAnyQC),
+	behavior("qc-distinct", "1: the signers of a QC are distinct",
+		qc.never("verifyQC", "cb.Signer <= body.Certificates[i-1].Signer"), trustQC, assembleAnyQC),
+	behavior("qc-committee", "1: the votes of a QC are of the payment's committee",
+		boardVotes.replace("storeVote", "rec.tx.env.CommitteeID != committee.id", "int(v.signer) >= rec.committee.Len()"),
+		qc.never("NewQC", "cert.committee.ID() != c.ID()")),
+
+	behavior("evidence-slot", "1: evidence has two payments of one slot",
+		evidence.never("sameSlot", "a.lane != b.lane"), evidence.never("sameSlot", "a.env.Seq != b.env.Seq")),
+	behavior("evidence-ids", "1: evidence has two different payments", evidence.never("sameSlot", "a.id == b.id")),
+	decision("evidence-committee", "1: evidence has two payments of one committee",
+		evidence.never("sameSlot", "a.env.CommitteeID != b.env.CommitteeID")),
+	decision("evidence-restart", "1: a valid restart does not convict a payer",
+		evidence.never("verifyPayerEvidence", "b.env.Restart >= a.env.ValidBefore")),
+	decision("evidence-generation", "1: votes in different generations do not convict a validator",
+		evidence.never("verifyValidatorEvidence", "a.env.Restart != b.env.Restart")),
+	behavior("evidence-signer", "1: evidence has two votes of one validator",
+		evidence.never("verifyValidatorEvidence", "voteA.signer != voteB.signer")),
+	behavior("evidence-batch", "1: each batch in evidence contains its payment",
+		evidence.never("verifyValidatorEvidence", "!namesA || !namesB")),
+
+	behavior("succession-quorum", "1: a quorum of the predecessor signs a succession",
+		succession.never("ParseSuccession", "weight < c.Quorum()")),
+	behavior("succession-signature", "1: all signatures of a succession verify",
+		succession.before("VerifyWord", "if !c.verify(", "return nil"),
+		succession.skip("VerifyWordFor", "if !c.scheme.verifyAppointment(")),
+}

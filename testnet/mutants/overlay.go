@@ -1,0 +1,186 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// variable is the environment variable that names the active mutant.
+const variable = "ALLEGRO_MUTANT"
+
+// switchSource is added to each edited package, after the package clause.
+const switchSource = `
+import "os"
+
+var activeMutant = os.Getenv("` + variable + `")
+
+func mutant(name string) bool { return name == activeMutant }
+
+func mutated[T any](active bool, replacement, original T) T {
+	if active {
+		return replacement
+	}
+	return original
+}
+`
+
+// writeOverlay writes the mutated sources of the module at root into dir, and returns the file for go build -overlay.
+func writeOverlay(root, dir string, mutants []mutant) (string, error) {
+	sources, err := mutate(root, mutants)
+	if err != nil {
+		return "", err
+	}
+	overlay := struct{ Replace map[string]string }{make(map[string]string)}
+	for f, text := range sources {
+		copied := filepath.Join(dir, string(f))
+		if err := os.MkdirAll(filepath.Dir(copied), 0o700); err != nil {
+			return "", err
+		}
+		if err := os.WriteFile(copied, text, 0o600); err != nil {
+			return "", err
+		}
+		overlay.Replace[filepath.Join(root, string(f))] = copied
+	}
+	encoded, err := json.Marshal(overlay)
+	if err != nil {
+		return "", err
+	}
+	name := filepath.Join(dir, "overlay.json")
+	return name, os.WriteFile(name, encoded, 0o600)
+}
+
+// mutate returns the files that the mutants change or add.
+func mutate(root string, mutants []mutant) (map[file][]byte, error) {
+	sources := make(map[file]*source)
+	for _, m := range mutants {
+		for _, e := range m.edits {
+			if sources[e.file] == nil {
+				s, err := readSource(filepath.Join(root, string(e.file)))
+				if err != nil {
+					return nil, fmt.Errorf("mutant %s: %w", m.name, err)
+				}
+				sources[e.file] = s
+			}
+			if err := sources[e.file].add(m.name, e); err != nil {
+				return nil, fmt.Errorf("mutant %s: %s: %w", m.name, e.file, err)
+			}
+		}
+	}
+	mutated := make(map[file][]byte)
+	for f, s := range sources {
+		mutated[f] = s.rewrite()
+		added := file(path.Join(path.Dir(string(f)), "mutant_switch.go"))
+		mutated[added] = []byte("package " + s.syntax.Name.Name + "\n" + switchSource)
+	}
+	return mutated, nil
+}
+
+// A source is a parsed file with the code to insert into it.
+type source struct {
+	text   []byte
+	syntax *ast.File
+	wraps  []wrap
+}
+
+// A wrap puts code around text[start:end].
+type wrap struct {
+	start, end     int
+	prefix, suffix string
+}
+
+func readSource(name string) (*source, error) {
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	syntax, err := parser.ParseFile(token.NewFileSet(), name, text, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	return &source{text: text, syntax: syntax}, nil
+}
+
+// add locates an edit of the named mutant.
+func (s *source) add(name string, e edit) error {
+	var found []ast.Node
+	for _, decl := range s.syntax.Decls {
+		if fn, ok := decl.(*ast.FuncDecl); ok && fn.Name.Name == e.function && fn.Body != nil {
+			found = append(found, s.matches(fn.Body, e)...)
+		}
+	}
+	if len(found) != 1 {
+		return fmt.Errorf("%#q matches %d times in function %s, want once", e.text, len(found), e.function)
+	}
+	start, end := s.span(found[0])
+	prefix := strings.ReplaceAll(e.prefix, "$on", fmt.Sprintf("mutant(%q)", name))
+	s.wraps = append(s.wraps, wrap{start, end, prefix, e.suffix})
+	return nil
+}
+
+// matches returns the nodes of a function body that an edit selects. Matching nodes and not bytes keeps an edit from
+// changing the precedence of operators.
+func (s *source) matches(body *ast.BlockStmt, e edit) (found []ast.Node) {
+	if e.text == "" && len(body.List) > 0 {
+		return []ast.Node{body.List[0]}
+	}
+	for n := range ast.Preorder(body) {
+		if _, ok := n.(ast.Expr); ok && !e.statement && string(s.textOf(n)) == e.text {
+			found = append(found, n)
+		}
+		for _, stmt := range statementsIn(n) {
+			if e.statement && bytes.HasPrefix(s.textOf(stmt), []byte(e.text)) {
+				found = append(found, stmt)
+			}
+		}
+	}
+	return found
+}
+
+// statementsIn returns the list of statements that a node holds directly. Only those can be preceded by another one.
+func statementsIn(n ast.Node) []ast.Stmt {
+	switch n := n.(type) {
+	case *ast.BlockStmt:
+		return n.List
+	case *ast.CaseClause:
+		return n.Body
+	case *ast.CommClause:
+		return n.Body
+	}
+	return nil
+}
+
+func (s *source) span(n ast.Node) (start, end int) {
+	return int(n.Pos() - s.syntax.FileStart), int(n.End() - s.syntax.FileStart)
+}
+
+func (s *source) textOf(n ast.Node) []byte {
+	start, end := s.span(n)
+	return s.text[start:end]
+}
+
+// rewrite returns the text with all edits. It adds no lines, so stack traces point into the original file.
+func (s *source) rewrite() []byte {
+	outerFirst := func(a, b wrap) int { return cmp.Or(a.start-b.start, b.end-a.end) }
+	prefixes, suffixes := make(map[int]string), make(map[int]string)
+	for _, w := range slices.SortedStableFunc(slices.Values(s.wraps), outerFirst) {
+		prefixes[w.start] += strings.ReplaceAll(w.prefix, "\n", " ")
+		suffixes[w.end] = w.suffix + suffixes[w.end]
+	}
+	var out bytes.Buffer
+	for i, c := range s.text {
+		out.WriteString(prefixes[i])
+		out.WriteByte(c)
+		out.WriteString(suffixes[i+1])
+	}
+	return out.Bytes()
+}
