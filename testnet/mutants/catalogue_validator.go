@@ -174,6 +174,8 @@ var fees = []mutant{
 		ledgerPath.replace("count", "&q.tx.env.Amount", "new(q.tx.Debit())")),
 	behavior("sponsor-policy", "4.9: a sponsor's receive policy blocks no lane",
 		fee.never("feePolicy", "errors.Is(refusal, tx76.ErrReceivePolicy)")),
+	behavior("successor-sponsors", "4.9: a successor's fees go to the sponsors of its seats",
+		file("fastpay/proposal.go").never("checkSuccessor", "paid[i] != seat.Sponsor")),
 	behavior("wallet-max-fee", "4.9: a wallet signs no fee above its maximum",
 		file("client/fee.go").first("checkFee", "return nil")),
 }
