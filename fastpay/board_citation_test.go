@@ -130,6 +130,24 @@ func TestUncoveredPaymentDoesNotBlockItsPredecessor(t *testing.T) {
 	requireSubmits(t, w.Board, "covered", first, first)
 }
 
+// The balance covers a payment without its unknown credit, but not its successor, which cites nothing.
+func TestCoveredPaymentDoesNotVouchForItsSuccessor(t *testing.T) {
+	n := newNetwork4(t)
+	w := newWatcher(newModel(n, 1_100, 5))
+	w.follow(0)
+	first := n.pay(t, 0, 3, 5, citing(n.pay(t, 1, 0, 1)))
+	second := n.pay(t, 0, 3, 1, on(first))
+	noError(t, w.AddQC(n.qc(t, first)))
+	requireSubmits(t, w.Board, "before the balance is read", first)
+	w.answerBalance(t, first, 5)
+	requireSubmits(t, w.Board, "covered", first, first)
+	noError(t, w.AddQC(n.qc(t, second)))
+	_, complete, _ := w.CoveredClosure(second.ID(), 10)
+	equal(t, "complete for a payee", complete, false)
+	_, complete = w.PendingClosureBut(second.ID(), 10, func(id ID) bool { return id == first.ID() })
+	equal(t, "complete for a validator that has submitted the predecessor", complete, false)
+}
+
 // After acceptance a payer reveals a cited credit whose own closure the payee cannot complete.
 func TestVaultPayeeNeedsOnlyTheCreditsThatPay(t *testing.T) {
 	p := newPayee(t)

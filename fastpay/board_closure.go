@@ -127,6 +127,10 @@ func (c *closure) pendingPath(id ID) (path []*record, lowest, ok bool) {
 
 // add appends a payment after the credits that it may spend. Its predecessor is in the closure or executed.
 func (c *closure) add(rec *record, lowest bool) bool {
+	if below, pending := c.board.pendingBelow(rec); pending && c.cover == nil && !rec.funded && c.board.records[below].funded {
+		c.gaps = true // it may need a credit that its predecessor did not
+		return false
+	}
 	if !c.addCredits(rec, c.board.citations(rec, lowest)) || c.cover != nil && !c.debit(rec) {
 		return false
 	}
@@ -138,7 +142,7 @@ func (c *closure) add(rec *record, lowest bool) bool {
 	if c.cover != nil && c.cover.unread {
 		c.failed = append(c.failed, rec)
 	} else if c.cover != nil {
-		rec.funded = true
+		rec.funded = c.gaps
 	}
 	return true
 }

@@ -22,7 +22,7 @@ type record struct {
 	queued    bool // submitted to this peer's chain node
 	final     bool // a finalized block has used its slot
 	awaited   bool // a cached path state waits for its QC or promise
-	funded    bool // the payer's balance was shown to cover it without its unresolved citations
+	funded    bool // the payer's balance was shown to cover it although its closure has unresolved citations
 
 	deadline *deadline // cached; nil until it was needed, and once final
 	blocked  revision  // the revision at which its closure was last found incomplete

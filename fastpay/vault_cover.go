@@ -1,6 +1,8 @@
 package fastpay
 
 import (
+	"slices"
+
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/holiman/uint256"
 )
@@ -107,7 +109,7 @@ func (c *closure) debit(rec *record) bool {
 				return false
 			}
 		}
-	case known && h.stillValid(b) && payer.covered(h):
+	case known && h.outlasts(b, rec.tx) && payer.covered(h):
 	default:
 		c.cover.unread, lane.holdingWanted = true, true
 		b.chain.toQuery[lane] = struct{}{}
@@ -147,9 +149,19 @@ type holding struct {
 	traits *traits
 }
 
-// stillValid reports whether no exit can have emptied the account since it was read.
-func (h *holding) stillValid(b *Board) bool {
-	return !h.Exiting && b.chain.latest.Time < h.at.Time+b.rules.MaxLife()
+// outlasts reports whether no exit can empty the account before a payment expires. An exit that was requested after the
+// account was read takes at least max_life.
+func (h *holding) outlasts(b *Board, tx *Tx) bool {
+	return !h.Exiting && tx.env.ValidBefore <= h.at.Time+b.rules.MaxLife()
+}
+
+// MayExit reports whether a payer in a result of [Board.CoveredClosure] may have exited the vault in a block that this
+// peer has not read. Its payment then depends on credits that the balance appeared to make unnecessary.
+func (b *Board) MayExit(order []*Tx) bool {
+	return slices.ContainsFunc(order, func(tx *Tx) bool {
+		rec := b.records[tx.id]
+		return rec.committee.traits.balanceReliable && rec.lane.holding != nil && !rec.lane.holding.outlasts(b, tx)
+	})
 }
 
 // NoteHolding stores the balance of a lane's account, as read at a finalized block.

@@ -115,6 +115,23 @@ func TestCoverRereadsABalanceOnlyWhenItMayBeTooLow(t *testing.T) {
 	}
 }
 
+// The balance at the payee's final block covers a payment. If the payer can have exited since, the validators may have
+// counted a credit instead, whose QC the payee lacks.
+func TestCoverDoesNotRelyOnABalanceThatMayHaveLeft(t *testing.T) {
+	for name, c := range map[string]struct {
+		exiting    bool
+		pastMaxAge uint64
+	}{"no exit is possible": {}, "an exit is pending": {exiting: true}, "there is time for a whole exit": {pastMaxAge: 1}} {
+		p := newPayee(t)
+		tx := p.n.pay(t, 1, 2, 5, noMaxFee, citing(p.n.pay(t, 0, 1, 5, noMaxFee)), until(p.Finalized().Time+p.n.MaxLife()+c.pastMaxAge))
+		p.receive(tx)
+		p.requireClosure("before the balance is read", tx)
+		p.answer(tx, 0, 5, c.exiting)
+		p.requireClosure(name, tx, tx) // the payee can still try to settle it
+		equal(t, name, p.MayExit([]*Tx{tx}), c.exiting || c.pastMaxAge > 0)
+	}
+}
+
 func TestCoverCountsNoPayout(t *testing.T) {
 	p := newPayee(t)
 	payout := p.n.pay(t, 0, 1, 8, noMaxFee, func(e *Envelope) { e.Payout = true })

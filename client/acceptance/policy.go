@@ -49,6 +49,8 @@ type Payment struct {
 	Complete bool
 	// Unfunded reports that the payment or an ancestor cites a payment that failed or expired.
 	Unfunded bool
+	// MayExit reports that a payer in the closure may have left the vault with the balance that the payee has read.
+	MayExit bool
 	// Unread reports that the lane of the payment or of an ancestor has not been read from the payee's chain node yet.
 	Unread bool
 	// OwnParent reports that an ancestor is a payment between ordinary accounts from the account that pays the payee's
@@ -174,6 +176,9 @@ func (pay Payment) risk() string {
 	}
 	if pay.Unread {
 		return "the chain node has not yet confirmed that it is still unexecuted"
+	}
+	if pay.MayExit {
+		return "a payer may have left the vault with the money for it"
 	}
 	if pay.OwnParent {
 		return "it depends on a pending payment of this wallet, which the wallet cannot settle alone"

@@ -36,6 +36,7 @@ func TestDecideInAVault(t *testing.T) {
 		"an ancestor lacks a QC": {func(f *facts) { f.Complete = false }, false, "unknown or not certified"},
 		"its QC is lacking":      {func(f *facts) { f.Proved = false }, false, "no QC"},
 		"unfunded":               {func(f *facts) { f.Unfunded = true }, false, "failed or expired"},
+		"a payer may have left":  {func(f *facts) { f.MayExit = true }, false, "may have left the vault"},
 		"nobody can pay":         {func(f *facts) { f.Unsettleable = true }, false, "no validator can pay the chain's fees"},
 		"unread":                 {func(f *facts) { f.Unread = true }, false, "has not yet confirmed"},
 		"in a block":             {func(f *facts) { f.Stage, f.Margin = fastpay.StageIncluded, 0 }, true, "no rule matches"},

@@ -218,27 +218,15 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	if o != nil || !b.certified {
 		return f // its ancestors do not matter: it is already accepted, or waits for a block
 	}
-	order, complete, unread := board.CoveredClosure(tx.ID(), maxClosure)
+	order, complete := f.payment.ReadClosure(board, f.id, maxClosure)
 	if !complete {
 		b.fetcher.Complete(f.id)
 		return f
 	}
-	if len(order) == 0 {
-		return f
-	}
-	depth, expires := fastpay.Depth(order)
-	deadline, _ := board.Deadline(f.id) // the closure is complete
-	expires = min(expires, deadline)
 	f.closure = len(order)
 	f.payment.OwnParent = slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.sponsor })
-	f.payment.Depth, f.payment.Complete = depth, true
-	f.payment.Unfunded = board.Unfunded(order)
-	// A payment in an unread lane looks certified regardless of its state on the chain. It may have failed long ago and
-	// been gossiped again.
-	f.payment.Unread = unread || slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return board.Unread(tx.ID()) })
-	f.payment.Margin = time.Duration(int64(expires)-int64(latest.Time)) * time.Second
 	// A halted node reports an old time, and the local clock may be wrong, so use the smaller margin.
-	f.payment.Margin = min(f.payment.Margin, time.Unix(int64(expires), 0).Sub(b.cfg.Now()))
+	f.payment.Margin -= max(0, b.cfg.Now().Sub(time.Unix(int64(latest.Time), 0)))
 	return f
 }
 

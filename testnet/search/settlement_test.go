@@ -69,9 +69,6 @@ func (s *search) checkPayees(now situation, at, head ledger) {
 			for _, h := range [...]history{started, followed, awaitsFinality} {
 				o := observer{evidence{qcs: qcs, txs: txs}, at, h}
 				for _, r := range s.acceptedBy(o) {
-					if s.hasKnownFault(o, r, now.certified, &head) {
-						continue
-					}
 					if failure := s.failure(settlement{r, now.certified, head}); failure != "" {
 						s.violate("I11: a payee with %s, which %s at tick %d, accepts %s", s.describe(o.evidence), h, at.tick, failure)
 					}
@@ -115,7 +112,7 @@ func (s *search) acceptedBy(o observer) []reliance {
 	return all
 }
 
-// facts collects the input of an acceptance policy from the Board, as package orders does.
+// facts collects the input of an acceptance policy from the Board.
 func (f *follower) facts(tx *fastpay.Tx) (facts acceptance.Payment, closure []*fastpay.Tx) {
 	b, e := f.board, tx.Envelope()
 	facts = acceptance.Payment{
@@ -125,15 +122,7 @@ func (f *follower) facts(tx *fastpay.Tx) (facts acceptance.Payment, closure []*f
 	if facts.Stage != fastpay.StageCertified {
 		return facts, nil
 	}
-	closure, complete, unread := b.CoveredClosure(tx.ID(), maxPayments)
-	if !complete || len(closure) == 0 {
-		return facts, nil
-	}
-	depth, expiry := fastpay.Depth(closure)
-	deadline, _ := b.Deadline(tx.ID())
-	facts.Depth, facts.Complete, facts.Unfunded = depth, true, b.Unfunded(closure)
-	facts.Unread = unread || slices.ContainsFunc(closure, func(tx *fastpay.Tx) bool { return b.Unread(tx.ID()) })
-	facts.Margin = time.Duration(int64(min(expiry, deadline))-int64(b.Latest().Time)) * time.Second
+	closure, _ = facts.ReadClosure(b, tx.ID(), maxPayments) // facts.Complete has the other result
 	return facts, closure
 }
 
