@@ -234,7 +234,11 @@ func (n *Node) answerHello(ctx context.Context, from PeerID, req *helloRequest) 
 		// The response shows the peer the mismatch. Whichever side gets its response first disconnects.
 		n.roster.ban(from, err.Error(), wrongNetworkBan)
 	}
-	if _, known := n.cfg.Rules.Committee(req.CommitteeID); known && n.roster.committeeChanged(from, req.CommitteeID) {
+	var initial common.Hash
+	if req.Role == RoleValidator {
+		initial = n.cfg.Rules.Committees()[0].ID() // it may have answered this node's hello before it sent its first
+	}
+	if _, known := n.cfg.Rules.Committee(req.CommitteeID); known && n.roster.committeeChanged(from, req.CommitteeID, initial) {
 		n.repeatHandshake(from) // it may be a validator of the new committee, which it could not prove before
 	}
 	resp := &helloResponse{

@@ -173,7 +173,7 @@ func (n *Node) SetMembers(members []Member) error {
 	n.dialer.replace(targets)
 	n.roster.rename(namesOf(targets))
 	n.redialIfRunning()
-	for _, id := range n.roster.greetedPeers() {
+	for _, id := range n.host.Network().Peers() { // also those whose first hello is under way
 		n.repeatHandshake(id)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"maps"
@@ -199,15 +200,15 @@ func (r *roster) recordHello(c network.Conn, g *helloInfo) (older []network.Conn
 }
 
 // committeeChanged records the committee named in a peer's hello request, and reports whether it named a different one
-// before.
-func (r *roster) committeeChanged(id PeerID, committee common.Hash) bool {
+// before. initial counts as named before the first request, unless it is zero.
+func (r *roster) committeeChanged(id PeerID, committee, initial common.Hash) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	rec := r.peers[id]
 	if rec == nil {
 		return false
 	}
-	before := rec.requested
+	before := cmp.Or(rec.requested, initial)
 	rec.requested = committee
 	return before != (common.Hash{}) && before != committee
 }
