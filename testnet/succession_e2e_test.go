@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -33,5 +34,25 @@ func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
 		qc, err := bob.Client.QC(last)
 		require.NoError(t, err)
 		require.Equal(t, p.Committee().ID(), qc.Committee().ID())
+	})
+}
+
+// A validator with an empty store reads approvals of a proposal that it cannot fetch yet. It waits for the proposal. If
+// it skipped the approvals, it would vote for payments that outlive the epoch.
+func TestApprovalsWaitForTheirProposal(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 71, quickEpochs)
+		defer v.close(t)
+		v.crash(t, "grace")
+		p := v.propose(t, "dave", uint64(time.Now().Unix())+600, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+		waitBlocks(t, ctx, v.Peer("dave"), 3)
+		v.cutOff("grace")
+		v.restart(t, "grace", vfs.NewCrashableMem())
+		waitBlocks(t, ctx, v.Peer("dave"), 20)
+		v.net.Heal()
+		book := v.Peer("grace").Validator.Successions()
+		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
 	})
 }

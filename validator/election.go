@@ -100,7 +100,7 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 			return errors.Join(err, ctx.Err())
 		case e.committee != e.book.Last().ID():
 			return e.follow(ctx, u) // the other validators have completed the change
-		case e.read == 0 && attempt > maxHistory && !errors.Is(err, tempo.ErrUnreachable):
+		case e.read == 0 && attempt > maxHistory && !errors.Is(err, tempo.ErrUnreachable) && !errors.Is(err, errNoProposal):
 			logger.Errorw("the chain node lacks the logs since the start of this epoch: earlier approvals are skipped, and this validator relies on the other validators' succession votes",
 				"block", u.Finalized.Number, "error", err)
 			e.read = u.Finalized.Number
@@ -116,6 +116,9 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 
 // maxHistory is the number of attempts to read the logs of a whole epoch.
 const maxHistory = 5
+
+// errNoProposal means that the approvals cannot be applied yet. Unlike missing logs, it is no reason to skip them.
+var errNoProposal = errors.New("which this validator has not received yet")
 
 // errStore marks a failure of the store, as opposed to the node.
 var errStore = errors.New("the election could not be stored")
@@ -159,7 +162,7 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		}
 		chosen, absent := e.election.Read(block.Time, approvals, e.book.Proposal)
 		if absent != (common.Hash{}) {
-			return fmt.Errorf("operators have approved proposal %s, which this validator has not received yet", absent)
+			return fmt.Errorf("operators have approved proposal %s, %w", absent, errNoProposal)
 		}
 		e.read, changed = block.Number, true
 		e.book.Approved(e.election.State().Approvals)
