@@ -19,6 +19,9 @@ type Ledger struct {
 type Promise struct {
 	Tx     *Tx
 	Height uint64 // of the block at which the decision was made
+	// Credits is the length of the longest chain of pending credits that the payment or its pending predecessors may
+	// spend. Only [Ledger.Decide] sets it.
+	Credits int
 	// QCs are the QCs that the decision relied on. Only stored records contain them; see [Rules.ParsePromise].
 	// [Ledger.Decide] leaves them out, because a caller that stores evidence before the promises that rely on it
 	// already has each QC.
@@ -154,7 +157,8 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if refusal, _ := e.policy(tx); refusal != nil && l.committee.traits.policyFirst {
 		return nil, policyError(refusal) // an underfunded vault voids the credits too, and the shortfall would hide the reason
 	}
-	if err := e.checkFunds(tx, lane, below, account, now); err != nil {
+	credits, err := e.checkFunds(tx, lane, below, account, now)
+	if err != nil {
 		return nil, err
 	}
 	if err := e.checkPolicy(tx); err != nil {
@@ -163,7 +167,7 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if err := l.checkFee(tx, snap); err != nil {
 		return nil, err
 	}
-	return &Promise{Tx: tx, Height: snap.block.Number}, nil
+	return &Promise{Tx: tx, Height: snap.block.Number, Credits: credits}, nil
 }
 
 var errExiting = refuse(InsufficientFunds, "the account has a pending exit: complete it and deposit again before paying")
@@ -353,9 +357,9 @@ func (e *evaluation) collectNeeds(tx *Tx) error {
 }
 
 // checkFunds applies rule 7 and the part of rule 6 about credits: the available funds must cover the amount and the
-// fee.
-func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, account Account, now uint64) error {
-	s := pathState{}
+// fee. It returns [Promise.Credits].
+func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, account Account, now uint64) (int, error) {
+	s := pathState{depth: 1}
 	if below != nil {
 		s = *below
 	}
@@ -365,10 +369,10 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, acc
 		for _, id := range tx.env.Parents {
 			q, state := e.credit(id, r)
 			if err := e.needs(); err != nil {
-				return err
+				return 0, err
 			}
 			if err := checkParent(tx, id, q, state); err != nil {
-				return err
+				return 0, err
 			}
 			if state == creditPending && !e.cited(q, r, s.branch) {
 				s.count(q)
@@ -378,17 +382,17 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, acc
 	if s.credit != nil {
 		p, expiry := s.credit.tx, s.credit.path.expiry()
 		if !hasMargin(expiry, e.snap, now, e.board.rules, e.committee) {
-			return refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(p.id), expiry)
+			return 0, refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(p.id), expiry)
 		}
 		if tx.env.ValidBefore > expiry {
-			return refuse(TemporaryUnavailable, "payment is valid until %d, but its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(p.id), expiry)
+			return 0, refuse(TemporaryUnavailable, "payment is valid until %d, but its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(p.id), expiry)
 		}
 	}
 	if debit := tx.Debit(); !s.covers(&account.Balance, &debit) {
 		funds := s.funds(account)
-		return e.shortfall(&funds, &debit)
+		return 0, e.shortfall(&funds, &debit)
 	}
-	return nil
+	return s.depth - 1, nil
 }
 
 // checkParent refuses a payment if a cited payment cannot fund it, or cannot fund it yet.

@@ -91,6 +91,39 @@ func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 	})
 }
 
+// Two wallets pass their money back and forth, and each payment takes a block. Validators certify the next one only if
+// enough blocks remain before the expiry, which all of them share.
+func TestNoCertificateForMoreLevelsThanBlocksRemain(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 33, func(cfg *testnet.Config) {
+			cfg.Validators, cfg.Clients, cfg.Aggregators, cfg.BlockTime = 1, cfg.Clients[:2], 0, time.Second
+			cfg.EditFile = func(f *netfile.File) {
+				f.Chain.FIFO, f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds = false, 7, 20
+			}
+		})
+		defer v.close(t)
+		from, to := v.Peer("alice"), v.Peer("bob")
+		var certified []fastpay.ID
+		for range 25 {
+			id, err := from.Client.Pay(ctx, orderOf(to, 1_500))
+			if err != nil {
+				break // too little time remains
+			}
+			stage, err := to.Client.Wait(ctx, id, fastpay.StageCertified)
+			require.NoError(t, err)
+			if stage.BadEnd() {
+				break
+			}
+			certified, from, to = append(certified, id), to, from
+		}
+		require.Greater(t, len(certified), 5)
+		for _, id := range certified {
+			waitStage(t, ctx, v.Peer("dave"), id, fastpay.StageFinalized)
+		}
+	})
+}
+
 // On a chain that keeps no order, one payer's payments are sent together, because nonces order a lane. A payment that
 // spends their money from another lane waits.
 func TestLaneSettlesTogetherWithoutOrder(t *testing.T) {

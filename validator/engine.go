@@ -216,7 +216,7 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 		e.refuse(req, err)
 		return false
 	}
-	switch err := e.settler.Admit(seat.committee, req.tx, e.now()); {
+	switch err := e.settler.Admit(seat.committee, promise, e.now()); {
 	case errors.Is(err, settle.ErrBalanceUnknown):
 		e.park(req, seat.committee, []readKey{{block: e.header, sponsor: true}})
 		return false

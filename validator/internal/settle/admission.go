@@ -69,10 +69,10 @@ func newAdmission(s *Settler) (a *admission, err error) {
 	return a, err
 }
 
-func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) error {
+func (a *admission) admit(c *fastpay.Committee, p *fastpay.Promise, now uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	clock := a.s.cfg.Now()
+	tx, clock := p.Tx, a.s.cfg.Now()
 	a.endLeases(clock)
 	if a.reservations[tx.ID()] != nil {
 		return nil
@@ -94,6 +94,10 @@ func (a *admission) admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) erro
 	if load := a.backlog.load(); !load.admits(life, a.s.cfg.urgency()) {
 		return fmt.Errorf("%w: the chain needs about %s for earlier payments, which is too long for a payment that expires in %s",
 			fastpay.SettlementBacklog, load.wait.Round(time.Second), life)
+	}
+	if wait := time.Duration(p.Credits) * a.s.strategy.creditDelay(); wait > 0 && wait+a.s.cfg.urgency() > life {
+		return fmt.Errorf("%w: the chain may need %s for the %d levels of pending payments that fund this one, which is too long for a payment that expires in %s",
+			fastpay.SettlementBacklog, wait, p.Credits, life)
 	}
 	if !a.payers.allow(tx.Sender(), clock) {
 		return fmt.Errorf("%w: this validator votes for at most %d payments of one payer within an hour", fastpay.PayerLimit, a.payers.perHour)

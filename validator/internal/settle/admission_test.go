@@ -17,7 +17,9 @@ func newAdmitting(t *testing.T) *fixture {
 	return s
 }
 
-func (s *fixture) admit(tx *fastpay.Tx) error { return s.admission.admit(s.committee, tx, 0) }
+func (s *fixture) admit(tx *fastpay.Tx) error {
+	return s.admission.admit(s.committee, &fastpay.Promise{Tx: tx}, 0)
+}
 
 // Votes that get no QC hold their reservations briefly. A QC that comes later is sponsored, and counts again.
 func TestReservationWithoutAQCLapses(t *testing.T) {

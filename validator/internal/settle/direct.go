@@ -60,6 +60,14 @@ func (d *direct) gatherTime() time.Duration { return min(d.cfg.BlockTime/10, max
 // expectedGas returns 0. These transactions use Tempo's payment lane, which is 14 times as large as the general one.
 func (d *direct) expectedGas(*fastpay.Tx) uint64 { return 0 }
 
+// creditDelay allows a turn for each level, because a payment waits for the receipts of its credits.
+func (d *direct) creditDelay() time.Duration {
+	if d.cfg.InOrder {
+		return 0
+	}
+	return 2 * d.cfg.BlockTime
+}
+
 func (d *direct) watch(*health.Registry) {}
 
 func (d *direct) submit(ctx context.Context) (accepted bool) {

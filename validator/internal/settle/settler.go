@@ -102,8 +102,8 @@ func New(cfg Config) (s *Settler, err error) {
 
 // Admit reserves the cost and block space of a payment before a vote. It returns a retryable refusal that names the
 // cause, or [ErrBalanceUnknown]. now is the chain time.
-func (s *Settler) Admit(c *fastpay.Committee, tx *fastpay.Tx, now uint64) error {
-	return s.admission.admit(c, tx, now)
+func (s *Settler) Admit(c *fastpay.Committee, p *fastpay.Promise, now uint64) error {
+	return s.admission.admit(c, p, now)
 }
 
 // Restore reserves for a vote of an earlier run.

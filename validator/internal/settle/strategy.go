@@ -26,6 +26,8 @@ type strategy interface {
 	gatherTime() time.Duration
 	// expectedGas returns a payment's share of the backlog. Any goroutine may call it under the admission's lock.
 	expectedGas(tx *fastpay.Tx) uint64
+	// creditDelay returns how long each level of pending credits may delay a payment. Any goroutine may call it.
+	creditDelay() time.Duration
 	// watch registers the strategy's own health conditions.
 	watch(r *health.Registry)
 }

@@ -69,6 +69,9 @@ func (l *vaultBatcher) inFlight(u *unsettled) (until time.Time, ok bool) {
 // gatherTime has no upper limit, because each payment costs less in a larger batch.
 func (l *vaultBatcher) gatherTime() time.Duration { return l.cfg.BlockTime / 10 }
 
+// creditDelay returns 0, because a batch executes in order.
+func (l *vaultBatcher) creditDelay() time.Duration { return 0 }
+
 // expectedGas counts a payee as new the first time that a payment names it.
 func (l *vaultBatcher) expectedGas(tx *fastpay.Tx) uint64 {
 	payee := payeeOf(tx)
