@@ -119,7 +119,7 @@ func (c *Client) load() error {
 	c.orders, err = orders.Open(orders.Config{
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: requestLookup{c.requests},
 		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Refunded: c.refunds.ordered, OnIgnored: c.metrics.transfersIgnored.Inc,
-		Notes: c.notes, Capacity: c.settler.capacity,
+		Notes: c.notes, Capacity: c.settler.capacity, Chain: cfg.SelfSettlement.pace(),
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {

@@ -62,10 +62,21 @@ type Payment struct {
 	// Margin is the time until the payment's deadline: see [fastpay.Board.Deadline].
 	Margin time.Duration
 
+	// Levels is the longest chain of credits in the closure. Each takes a block, unless the chain or a vault keeps
+	// their order.
+	Levels int
+	Chain  Chain
+
 	// InVault reports that the money is in a vault, and Payout that the payment withdraws it.
 	InVault, Payout bool
 	// MinSettle is the time that the network allows for settling a payment. It matters only in a vault.
 	MinSettle time.Duration
+}
+
+// Chain describes how fast a chain executes payments.
+type Chain struct {
+	BlockTime time.Duration
+	FIFO      bool // it executes transactions in order of submission
 }
 
 // Outstanding is the amount of an asset that was accepted at CERTIFIED and is not in a block yet, in token units.
@@ -189,6 +200,19 @@ func (pay Payment) risk() string {
 	return ""
 }
 
+// leastMargin returns the time that the payee needs to settle a payment alone. It leaves the first third of that time to
+// the validators. It then notices the delay at the next block, and needs one more for each level and for the payment.
+func (pay Payment) leastMargin() time.Duration {
+	blocks := 2
+	if !pay.Chain.FIFO && !pay.InVault {
+		blocks += pay.Levels
+	}
+	return max(LeastMargin, (time.Duration(blocks)*pay.Chain.BlockTime+poolMargin)*3/2)
+}
+
+// poolMargin is the time before its expiry from which a node refuses a transaction.
+const poolMargin = 3 * time.Second
+
 // exceededLimit describes the first limit that a payment exceeds, or returns "".
 func (r Rule) exceededLimit(pay Payment, out Outstanding) string {
 	if risk := pay.risk(); risk != "" {
@@ -197,7 +221,7 @@ func (r Rule) exceededLimit(pay Payment, out Outstanding) string {
 	if r.MaxDepth != nil && pay.Depth > *r.MaxDepth {
 		return fmt.Sprintf("it depends on a chain of %d unsettled payments, above max_depth %d", pay.Depth, *r.MaxDepth)
 	}
-	if least := max(r.MinMargin, LeastMargin); pay.Margin < least {
+	if least := max(r.MinMargin, pay.leastMargin()); pay.Margin < least {
 		return fmt.Sprintf("it may expire in %s, below min_margin %s", max(pay.Margin, 0).Truncate(time.Second), least)
 	}
 	for _, l := range []struct {

@@ -26,6 +26,9 @@ type Config struct {
 	Policy  acceptance.Policy
 	Replica Replica
 	Store   Store
+	// Chain determines how long before its deadline a payment can still be accepted. If it is zero, that is
+	// [acceptance.LeastMargin].
+	Chain acceptance.Chain
 	// Requests finds the payment request that a payment is for. It may be nil.
 	Requests Requests
 	// Notes provides the note texts that payers send. If nil, only their hashes are known.

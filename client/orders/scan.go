@@ -199,7 +199,7 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	f := paymentState{
 		id: tx.ID(), payee: env.Recipient, tx: tx, final: board.Final(tx.ID()), height: latest.Number, time: latest.Time,
 		payment: acceptance.Payment{
-			Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID()),
+			Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID()), Chain: b.cfg.Chain,
 			InVault: b.inVault, Payout: env.Payout, MinSettle: time.Duration(board.Rules().MinSettle()) * time.Second,
 		},
 	}
