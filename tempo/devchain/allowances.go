@@ -21,14 +21,18 @@ var (
 // slotAllowances is the storage slot of a token's allowances: owner → spender → uint256.
 const slotAllowances = 10
 
-// callTokenExtension runs the token functions that only contracts and their users need.
+// callTokenExtension runs the token functions that only contracts, their users and the issuer need.
 func (f frame) callTokenExtension(token common.Address, input []byte) ([]byte, error) {
 	args := arguments(input)
 	switch selectorOf(input) {
 	case selectorTransferPolicyID:
-		return encodeInteger(uint256.NewInt(allowAll)), nil
+		return encodeInteger(uint256.NewInt(f.transferPolicy(token))), nil
+	case selectorChangeTransferPolicy:
+		return nil, f.changeTransferPolicy(token, args.number(0))
+	case selectorBurnBlocked:
+		return nil, f.burnBlocked(token, args.address(0), args.amount(1))
 	case selectorPaused:
-		return encodeBool(false), nil // these tokens have no issuer
+		return encodeBool(false), nil // these tokens cannot be paused
 	case selectorAllowance:
 		return encodeInteger(f.integer(f.cell(f.at(token, slotAllowances, keyOf(args.address(0)), keyOf(args.address(1)))))), nil
 	case tempo.SelectorApprove:

@@ -140,6 +140,11 @@ func (f frame) pay(token, to common.Address, amount *uint256.Int, memo common.Ha
 	if to == (common.Address{}) || tempo.IsTIP20(to) {
 		return false, errInvalidRecipient()
 	}
+	if f.fork.since(T12) {
+		if policy := f.transferPolicy(token); !f.allows(policy, f.caller) || !f.allows(policy, to) {
+			return false, errPolicyForbids
+		}
+	}
 	if f.fork.since(T6) {
 		if to == tempo.ReceivePolicyGuard {
 			return false, errAddressReserved

@@ -10,7 +10,7 @@ import (
 )
 
 // This file implements receive policies (TIP-1028), and enough of transfer policies (TIP-403) for accounts to create
-// their own lists. The tokens of this chain have no transfer policies.
+// their own lists.
 
 // Storage slots of the policy registry and of the guard.
 const (
