@@ -1,0 +1,205 @@
+package simulator
+
+import (
+	"crypto/ecdsa"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/holiman/uint256"
+)
+
+const (
+	gwei = 1_000_000_000
+	// blacklist is the id of the issuer's policy, which is the first that is created.
+	blacklist = 2
+)
+
+func (w *world) mine() {
+	for w.sleep(w.blockTime) {
+		w.mineBlock()
+	}
+}
+
+// mineBlock produces a block, and records it in the ledger before any checker can look at its effects.
+func (w *world) mineBlock() {
+	var err error
+	w.locked(func() {
+		if _, err = w.network.Chain.Mine(); err == nil {
+			err = w.readBlocks()
+		}
+	})
+	w.must(err)
+	w.progress()
+}
+
+// transact sends calls from an account at the patron's expense.
+func (w *world) transact(from *ecdsa.PrivateKey, calls ...tx76.Call) {
+	w.must(w.send(w.newTransaction(3_000_000, 2*gwei, calls...), from))
+}
+
+// newTransaction returns a transaction that depends on no other one.
+func (w *world) newTransaction(gas, tip uint64, calls ...tx76.Call) *tx76.Transaction {
+	tx := &tx76.Transaction{ChainID: w.rules.ChainID(), Gas: gas, Calls: calls}
+	tx.MaxPriorityFeePerGas.SetUint64(tip)
+	tx.MaxFeePerGas.SetUint64(devchain.MaxBaseFee + tip)
+	w.locked(func() {
+		w.nonceKeys++
+		tx.NonceKey.SetUint64(w.nonceKeys)
+	})
+	return tx
+}
+
+// send signs and sends a transaction.
+func (w *world) send(tx *tx76.Transaction, from *ecdsa.PrivateKey) (err error) {
+	tx.FeeToken, tx.Sponsored = &w.feeToken, from != patron
+	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), from); err != nil {
+		return err
+	}
+	return w.sponsor(tx, addressOf(from))
+}
+
+// sponsor sends a transaction that its sender has signed.
+func (w *world) sponsor(tx *tx76.Transaction, sender common.Address) error {
+	if tx.FeeToken = &w.feeToken; tx.Sponsored {
+		if err := tx.SignSponsor(sender, patron); err != nil {
+			return err
+		}
+	}
+	return w.node.Call(nil, "eth_sendRawTransaction", hexutil.Bytes(tx.Encode()))
+}
+
+// invoke returns a call of a function whose arguments are words.
+func invoke(contract common.Address, function string, arguments ...common.Hash) tx76.Call {
+	input := crypto.Keccak256([]byte(function))[:4]
+	for _, a := range arguments {
+		input = append(input, a[:]...)
+	}
+	return tx76.Call{To: &contract, Input: input}
+}
+
+func number(n uint64) common.Hash       { return uint256.NewInt(n).Bytes32() }
+func word(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
+
+func transfer(token, to common.Address, units uint64) tx76.Call {
+	return invoke(token, "transfer(address,uint256)", word(to), number(units))
+}
+
+func setFrozen(account common.Address, frozen uint64) tx76.Call {
+	return invoke(tempo.PolicyRegistry, "modifyPolicyBlacklist(uint64,address,bool)", number(blacklist), word(account), number(frozen))
+}
+
+// awaitBlock waits for the next block, and reports whether the run continues.
+func (w *world) awaitBlock() bool {
+	for height := w.network.Chain.Height(); ; {
+		news := w.news.Next()
+		if w.network.Chain.Height() > height {
+			return true
+		}
+		select {
+		case <-news:
+		case <-w.ctx.Done():
+			return false
+		}
+	}
+}
+
+// enact sends the calls of a fault or its repair, and waits until they are executed.
+func (w *world) enact(from *ecdsa.PrivateKey, calls ...tx76.Call) {
+	w.must(w.send(w.newTransaction(3_000_000, 2_000*gwei, calls...), from))
+	w.awaitBlock()
+}
+
+// contestedBlocks burns gas in every block, which also raises the base fee. The validators can find room beside the
+// other calls, or outbid them, unless those fill the blocks at a very high price.
+func contestedBlocks(w *world, e event, d dice) {
+	calls, tip := pick(d, 2, 3, 4, 4), pick[uint64](d, gwei/2, 3*gwei, 20*gwei, 1_000*gwei)
+	w.log("others burn %d quarters of each block at a tip of %.1f gwei", calls, float64(tip)/gwei)
+	var s *span
+	w.locked(func() {
+		if s = new(span); calls == 4 {
+			s = w.contested.open()
+		}
+	})
+	for end := time.Now().Add(e.length); time.Now().Before(end); {
+		for range calls {
+			tx := w.newTransaction(7_400_000, tip, tx76.Call{Input: []byte{0xfe}}) // an invalid instruction uses all gas
+			tx.ValidBefore = chainNow() + w.seconds(1) + 4
+			w.must(w.send(tx, patron))
+		}
+		if !w.awaitBlock() {
+			break
+		}
+	}
+	w.locked(func() { s.to = time.Now().Add(w.blocks(1) + 4*time.Second) })
+}
+
+// emptySponsors takes the money out of some or all sponsors' accounts, and returns it later.
+func emptySponsors(w *world, e event, d dice) {
+	hosts := some(d, w.honest(p2p.RoleValidator), pick(d, 50, 100))
+	w.impair(func() {
+		w.awaitBlock()
+		for _, h := range hosts {
+			var held int64
+			w.locked(func() { held = w.gasOf(h) })
+			w.log("the sponsor of %s is emptied", h.name)
+			w.must(w.send(w.newTransaction(1_000_000, 2_000*gwei, transfer(w.feeToken, addressOf(patron), uint64(held))), h.account))
+		}
+		w.sleep(e.length)
+		for _, h := range hosts {
+			w.transact(patron, transfer(w.feeToken, addressOf(h.account), w.sponsorBalance))
+		}
+		w.sleep(w.blocks(2))
+	}, hosts...)
+}
+
+// gasOf returns the balance of a validator's sponsor. mu must be held.
+func (w *world) gasOf(h *host) int64 {
+	return w.chain.outside[holding{w.feeToken, addressOf(h.account)}]
+}
+
+// refillSponsors does what operators do when their sponsors run low.
+func (w *world) refillSponsors() {
+	for _, h := range w.honest(p2p.RoleValidator) {
+		var held int64
+		if w.locked(func() { held = w.gasOf(h) }); held < ample/2 {
+			w.transact(patron, transfer(w.feeToken, addressOf(h.account), ample))
+		}
+	}
+}
+
+// freeze has the issuer freeze a payer, a payee or the vault for a while.
+func freeze(w *world, e event, d dice) {
+	accounts := []common.Address{w.host(pick(d, w.walletNames()...)).wallet.address, addressOf(pick(d, w.accomplices...)), addressOf(w.bystanders[0])}
+	if w.inVault() {
+		accounts[2] = w.vault()
+	}
+	account := pick(d, accounts...)
+	w.enact(patron, setFrozen(account, 1))
+	w.sleep(e.length)
+	w.enact(patron, setFrozen(account, 0))
+}
+
+// receivePolicy has a payee refuse all transfers for a while.
+func receivePolicy(w *world, e event, _ dice) {
+	const rejectAll, allowAll = 0, 1
+	set := func(payers uint64) {
+		w.enact(w.bystanders[0], tx76.Call{To: &tempo.PolicyRegistry, Input: tempo.EncodeSetReceivePolicy(payers, allowAll, common.Address{})})
+	}
+	set(rejectAll)
+	w.sleep(e.length)
+	set(allowAll)
+}
+
+// seizure has the issuer burn some of the vault's tokens, and replace them later.
+func seizure(w *world, e event, _ dice) {
+	w.enact(patron, setFrozen(w.vault(), 1), invoke(testnet.Asset, "burnBlocked(address,uint256)", word(w.vault()), number(dollar)), setFrozen(w.vault(), 0))
+	w.sleep(e.length)
+	w.enact(patron, setFrozen(w.vault(), 0), transfer(testnet.Asset, w.vault(), dollar))
+}

@@ -1,0 +1,247 @@
+package simulator
+
+import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// epoch is a committee that is, was or may become active.
+type epoch struct {
+	committee *fastpay.Committee
+	rules     *fastpay.Rules // for signing its payments; they know nothing of its successor
+	proposal  common.Hash
+	members   []*host              // by signer index
+	keys      []ed25519.PrivateKey // by signer index
+	active    bool                 // its predecessor has signed the succession
+	end       uint64               // the start of the successor once that is active, and otherwise the committee's end
+}
+
+// addEpoch records a committee. newKeys holds the vote keys that its members do not use yet. mu must be held.
+func (w *world) addEpoch(c *fastpay.Committee, newKeys map[*host]ed25519.PrivateKey) *epoch {
+	e := &epoch{committee: c, rules: w.rules, members: make([]*host, c.Len()), keys: make([]ed25519.PrivateKey, c.Len()), active: len(w.epochs) == 0, end: c.End()}
+	for _, h := range w.order {
+		for _, key := range []ed25519.PrivateKey{h.voteKey, newKeys[h]} {
+			if key == nil {
+				continue
+			}
+			if i, member := c.Index(key.Public().(ed25519.PublicKey)); member {
+				e.members[i], e.keys[i] = h, key
+			}
+		}
+	}
+	w.epochs = append(w.epochs, e)
+	return e
+}
+
+// epochOf returns the epoch of a committee. mu must be held.
+func (w *world) epochOf(id common.Hash) *epoch {
+	return w.epochs[slices.IndexFunc(w.epochs, func(e *epoch) bool { return e.committee.ID() == id })]
+}
+
+// activeEpoch returns the newest epoch that has begun. mu must be held.
+func (w *world) activeEpoch() (active *epoch) {
+	for _, e := range w.epochs {
+		if e.active {
+			active = e
+		}
+	}
+	return active
+}
+
+// tolerates reports whether a quorum remains if one more validator is faulty. That is known only for the first
+// committee, because a successor replaces the validators that were faulty when it was proposed. mu must be held.
+func (w *world) tolerates(h *host) bool {
+	first := w.epochs[0]
+	return len(w.changing) == 0 && w.activeEpoch() == first && isQuorum(first.committee, func(i int) bool {
+		m := first.members[i]
+		return m != h && !m.dishonest && m.rolledBack.IsZero()
+	})
+}
+
+func keyRotation(w *world, _ event, d dice) { w.replaceCommittee(d, 0, 100, false) }
+
+// changeCommittee removes some validators, and may add one.
+func (w *world) changeCommittee(d dice, add bool) *epoch { return w.replaceCommittee(d, 25, 0, add) }
+
+// replaceCommittee has the operators choose the next committee, and returns the old one once the new one is active. It
+// returns nil if faults have prevented that. Dishonest validators are removed, and one with a restored disk gets a new
+// key, as the runbook says.
+func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bool) (old *epoch) {
+	if !w.hold(w.changing) {
+		return nil
+	}
+	defer func() { <-w.changing }()
+	var (
+		staying []*host
+		newKeys = make(map[*host]ed25519.PrivateKey)
+		next    *epoch
+	)
+	w.locked(func() {
+		old = w.activeEpoch()
+		for _, i := range d.Perm(len(old.members)) {
+			if h := old.members[i]; !h.dishonest && (len(staying) == 0 || !d.chance(leavePercent)) {
+				if len(staying) == 0 && d.chance(rotatePercent) || !h.rolledBack.IsZero() {
+					newKeys[h] = w.newVoteKey(fmt.Sprint(h.name, len(w.epochs)))
+				}
+				staying = append(staying, h)
+			}
+		}
+	})
+	operators := slices.DeleteFunc(w.honest(p2p.RoleValidator), func(h *host) bool { return !slices.Contains(old.members, h) })
+	if add {
+		h := w.addNewcomer()
+		staying, operators, newKeys[h] = append(staying, h), append(operators, h), h.voteKey
+	}
+	proposal := w.propose(d, staying, newKeys)
+	if proposal == nil {
+		return nil
+	}
+	w.locked(func() {
+		next = w.addEpoch(proposal.Committee(), newKeys)
+		next.proposal = proposal.Hash()
+	})
+	var operating sync.WaitGroup
+	for _, h := range operators {
+		operating.Go(func() { w.approve(h, proposal) })
+	}
+	operating.Wait()
+	if !w.awaitSuccession(old, next) {
+		return nil
+	}
+	for h, key := range newKeys {
+		operating.Go(func() { w.installKey(h, key, next) })
+	}
+	operating.Wait()
+	return old
+}
+
+// addNewcomer starts a validator that is in no committee yet.
+func (w *world) addNewcomer() (h *host) {
+	w.locked(func() { h = w.addValidator(fmt.Sprintf("newcomer-%d", len(w.order))) })
+	w.enact(patron, transfer(w.feeToken, addressOf(h.account), ample))
+	w.operate(h, func() { w.powerOn(h) })
+	return h
+}
+
+// propose has the first of the next members propose their committee.
+func (w *world) propose(d dice, members []*host, newKeys map[*host]ed25519.PrivateKey) (proposal *fastpay.Proposal) {
+	var seats []netfile.Member
+	proofs, heaviest := make(map[netfile.Key][]byte), pick[uint64](d, 1, 4)
+	for _, h := range members {
+		key := h.boot().voteKey
+		if newKeys[h] != nil {
+			key = newKeys[h]
+		}
+		seat := w.seat(h, key, between(d, 1, heaviest))
+		seats, proofs[seat.Key] = append(seats, seat), netfile.SignSeat(w.rules.ChainID(), seat, key)
+	}
+	w.use(members[0], func(ctx context.Context, p *testnet.Peer) {
+		all := p.Validator.Successions().Network().AllCommittees()
+		next := all[len(all)-1]
+		next.Epoch, next.Start, next.Members = next.Epoch+1, chainNow()+w.maxLife+w.seconds(3+w.finalityLag)+5, seats
+		next.End = next.Start + 1<<30
+		var err error
+		proposal, err = p.Validator.Propose(ctx, next, proofs)
+		w.log("%s proposes %d validators from %d on: %v", p.Name, len(seats), w.clock(next.Start), errorText(err))
+	})
+	return proposal
+}
+
+// approve has an operator try for a few seconds to approve a proposal.
+func (w *world) approve(h *host, proposal *fastpay.Proposal) {
+	w.use(h, func(ctx context.Context, p *testnet.Peer) {
+		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		_, err := p.Validator.Successions().Await(ctx, proposal.Hash())
+		if err == nil {
+			_, err = p.Validator.Approve(ctx, proposal.Hash())
+		}
+		w.log("%s approves: %v", h.name, errorText(err))
+	})
+}
+
+// awaitSuccession reports whether the operators have chosen a committee in time, and then waits until it is active.
+func (w *world) awaitSuccession(old, next *epoch) bool {
+	if !w.wasChosen(old, next) {
+		return false
+	}
+	w.locked(func() { old.end = next.committee.Start() })
+	w.sleep(time.Until(timeOf(next.committee.Start())))
+	w.eventuallyAfterFaults(checkLiveness, 30*time.Second+w.blocks(5), func() string {
+		if !slices.ContainsFunc(w.honest(p2p.RoleValidator), func(h *host) bool { return w.knows(h, next) }) {
+			return "the chosen committee is not active"
+		}
+		return ""
+	})
+	for _, h := range w.honest(p2p.RoleValidator) {
+		if next.rules == w.rules && w.knows(h, next) {
+			w.use(h, func(_ context.Context, p *testnet.Peer) {
+				rules, err := p.Validator.Successions().Network().Rules()
+				if w.must(err) {
+					w.locked(func() { next.rules, next.active = rules, true })
+				}
+			})
+		}
+	}
+	w.count("committee changes")
+	return w.ctx.Err() == nil
+}
+
+// wasChosen reports whether the chain shows approvals by quorums of both committees, early enough (section 4.8).
+func (w *world) wasChosen(old, next *epoch) (chosen bool) {
+	approved := func(e *epoch) bool {
+		return isQuorum(e.committee, func(i int) bool {
+			a, found := w.chain.approvals[addressOf(e.members[i].account)]
+			return found && a.proposal == next.proposal && a.time+w.maxLife <= next.committee.Start()
+		})
+	}
+	for last := timeOf(next.committee.Start() - w.maxLife + 1); ; {
+		if w.locked(func() { chosen = approved(old) && approved(next) }); chosen || time.Now().After(last) || !w.awaitBlock() {
+			return chosen
+		}
+	}
+}
+
+// knows reports whether a host's peer is running and holds the succession of a committee.
+func (w *world) knows(h *host, e *epoch) (known bool) {
+	w.use(h, func(_ context.Context, p *testnet.Peer) {
+		p.Replica.Read(func(b *fastpay.Board) { _, known = b.Rules().Committee(e.committee.ID()) })
+	})
+	return known
+}
+
+// installKey restarts a validator with its new vote key once it holds the succession, as the allegro command does.
+func (w *world) installKey(h *host, key ed25519.PrivateKey, next *epoch) {
+	if key.Equal(h.boot().voteKey) {
+		return
+	}
+	w.eventuallyAfterFaults(checkLiveness, time.Minute, func() string {
+		if !w.knows(h, next) {
+			return h.name + " has not learned of the new committee"
+		}
+		return ""
+	})
+	w.operate(h, func() {
+		w.powerOff(h)
+		w.locked(func() { h.voteKey = key })
+		w.powerOn(h)
+		w.count("rotated keys")
+	})
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return "done"
+	}
+	return err.Error()
+}

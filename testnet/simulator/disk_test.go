@@ -1,0 +1,84 @@
+package simulator
+
+import (
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+)
+
+// disk is a file system in memory that can be slow or full, and that loses unsynced data in a crash.
+type disk struct {
+	syncing  wake.Broadcast // a sync of the database's log has begun
+	repaired wake.Broadcast
+
+	mu      sync.Mutex // guards the fields below
+	files   *vfs.MemFS
+	latency time.Duration // of a sync of the database's log
+	full    bool
+}
+
+func newDisk() *disk { return &disk{files: vfs.NewCrashableMem()} }
+
+func (d *disk) mount() vfs.FS {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return errorfs.Wrap(d.files, d)
+}
+
+// MaybeError implements [errorfs.Injector].
+func (d *disk) MaybeError(op errorfs.Op) error {
+	repaired := d.repaired.Next()
+	d.mu.Lock()
+	latency, full := d.latency, d.full
+	d.mu.Unlock()
+	switch op.Kind {
+	case errorfs.OpCreate, errorfs.OpFileWrite, errorfs.OpFilePreallocate:
+		if full {
+			return syscall.ENOSPC
+		}
+	case errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo:
+		if latency > 0 && strings.HasSuffix(op.Path, ".log") {
+			d.syncing.Notify()
+			select {
+			case <-time.After(latency):
+			case <-repaired:
+			}
+		}
+	}
+	return nil
+}
+
+func (d *disk) String() string { return "simulated disk" }
+
+func (d *disk) degrade(latency time.Duration, full bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.latency, d.full = latency, full
+}
+
+// repair ends the disk's faults, and completes the syncs that are waiting.
+func (d *disk) repair() {
+	d.degrade(0, false)
+	d.repaired.Notify()
+}
+
+// backup returns a copy of the synced data and a random share of the rest.
+func (d *disk) backup(unsyncedPercent int, random dice) *vfs.MemFS {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.files.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: unsyncedPercent, RNG: random.Rand})
+}
+
+// restore replaces the disk's content for the next mount.
+func (d *disk) restore(files *vfs.MemFS) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.files = files
+}
+
+func (d *disk) crash(unsyncedPercent int, random dice) { d.restore(d.backup(unsyncedPercent, random)) }

@@ -1,0 +1,177 @@
+package simulator
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+// crash cuts a host's power, in half of the cases while it waits for its disk.
+func crash(w *world, e event, d dice) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		if d.chance(50) {
+			syncing, latency := h.disk.syncing.Next(), between(d, time.Millisecond, 3*w.roundTrip)
+			w.delaySyncs(h, latency)
+			select {
+			case <-syncing:
+				w.count("crash during a sync")
+				w.sleep(between(d, latency/2, latency+latency/4))
+			case <-time.After(5 * time.Second):
+			}
+		}
+		w.cutPower(h, func() { h.disk.crash(pick(d, 0, 0, 50), d) })
+		w.sleep(e.length)
+		w.powerOn(h)
+	})
+}
+
+// crashAllValidators leaves the payees alone with the payments that they have accepted.
+func crashAllValidators(w *world, e event, d dice) {
+	w.awaitAcceptance()
+	var crashes sync.WaitGroup
+	length := max(e.length, pick(d, 0, time.Duration(w.defaultLife)*time.Second))
+	for _, h := range w.honest(p2p.RoleValidator) {
+		crashes.Go(func() {
+			w.operate(h, func() {
+				w.powerOff(h)
+				w.sleep(length)
+				w.powerOn(h)
+			})
+		})
+	}
+	crashes.Wait()
+}
+
+// awaitAcceptance waits a few seconds for the moment at which a payee accepts a payment at CERTIFIED.
+func (w *world) awaitAcceptance() {
+	select {
+	case <-w.payments.accepted.Next():
+	case <-time.After(10 * time.Second):
+	}
+}
+
+// clockSkew runs a peer with a wrong clock. It restarts the peer to set the clock, because the monotonic clock of a real
+// process does not jump.
+func clockSkew(w *world, e event, d dice) {
+	h := w.host(e.target)
+	restart := func(skew time.Duration) {
+		w.powerOff(h)
+		w.locked(func() { h.skew = skew })
+		w.log("the clock of %s is off by %s", h.name, skew)
+		w.powerOn(h)
+	}
+	w.operate(h, func() {
+		restart(pick(d, 3*time.Second, 40*time.Second, 2*time.Hour) * pick[time.Duration](d, -1, 1))
+		w.sleep(e.length)
+		restart(0)
+	})
+}
+
+func slowDisk(w *world, e event, d dice) {
+	w.stallDisk(e, pick(d, 10*time.Millisecond, 200*time.Millisecond, 2*time.Second))
+}
+
+func hangingDisk(w *world, e event, _ dice) { w.stallDisk(e, e.length) }
+
+func (w *world) stallDisk(e event, latency time.Duration) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		w.delaySyncs(h, latency)
+		w.sleep(e.length)
+		h.disk.repair()
+	})
+}
+
+// delaySyncs slows a disk down. When Pebble's table in memory is full, Pebble waits for a sync while holding mutexes,
+// which would stop virtual time. A large write first makes it allocate a table with enough room.
+func (w *world) delaySyncs(h *host, latency time.Duration) {
+	store, key := h.boot().store, []byte("\xffballast")
+	ballast := store.NewWrite()
+	if w.must(errors.Join(ballast.Set(key, make([]byte, 2<<20)), ballast.Delete(key), store.Commit(ballast, true))) {
+		h.disk.degrade(latency, false)
+	}
+}
+
+// fullDisk fills a disk. The operator then frees space and restarts the peer, as the runbook says.
+func fullDisk(w *world, e event, _ dice) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		h.boot().mayExit.Store(true)
+		h.disk.degrade(0, true)
+		w.sleep(e.length)
+		w.powerOff(h)
+		w.powerOn(h)
+	})
+}
+
+// rolledBackDisk restores a backup. A validator may then stop voting, so it must be among the tolerated faults.
+func rolledBackDisk(w *world, e event, d dice) {
+	h := w.host(e.target)
+	backup := h.disk.backup(0, d)
+	w.sleep(e.length)
+	w.operate(h, func() {
+		w.cutPower(h, func() {
+			w.locked(func() {
+				if h.role != p2p.RoleValidator || w.tolerates(h) {
+					h.disk.restore(backup)
+					h.rolledBack = time.Now()
+					w.result.counts["restored backups"]++
+				} else {
+					h.disk.crash(0, d)
+				}
+			})
+		})
+		w.sleep(between(d, 0, 3*time.Second))
+		w.powerOn(h)
+	})
+}
+
+// partition cuts some peers off from the others.
+func partition(w *world, e event, d dice) {
+	var (
+		cut   []*host
+		sides = make([][]string, 2)
+	)
+	share := pick(d, 15, 50)
+	for _, name := range w.peers() {
+		if d.chance(share) {
+			cut, sides[0] = append(cut, w.host(name)), append(sides[0], name)
+		} else {
+			sides[1] = append(sides[1], name)
+		}
+	}
+	apply := func(sides [][]string) {
+		w.locked(func() {
+			w.partitions[e.number] = sides
+			w.links.Heal()
+			for _, sides := range w.partitions {
+				w.links.Partition(sides...)
+			}
+		})
+	}
+	w.log("%v are cut off", sides[0])
+	w.impair(func() {
+		apply(sides)
+		w.sleep(e.length)
+		apply(nil)
+	}, cut...)
+}
+
+// badLink delays and loses the packets of one host.
+func badLink(w *world, e event, d dice) {
+	h := w.host(e.target)
+	if !w.hold(h.linkInUse) {
+		return
+	}
+	defer func() { <-h.linkInUse }()
+	delay, loss := pick(d, 0, 50*time.Millisecond, 400*time.Millisecond, 2*time.Second), pick(d, 0, 0.05, 0.3, 0.6)
+	w.log("the link of %s adds %s and loses %.0f%%", h.name, delay, 100*loss)
+	w.impair(func() {
+		w.links.Host(h.name).Degrade(delay, loss)
+		w.sleep(e.length)
+		w.links.Host(h.name).Degrade(0, 0)
+	}, h)
+}

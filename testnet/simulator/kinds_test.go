@@ -1,0 +1,80 @@
+package simulator
+
+import "github.com/allegro-p2p/allegro/fastpay"
+
+// kind is a kind of event.
+type kind struct {
+	name     string
+	percent  int                  // the share of plans that have it
+	most     int                  // events in one plan
+	targets  func(*plan) []string // nil if it has no target
+	possible func(*plan) bool     // nil if it is possible in every network
+	// run plays the event. When it returns, the fault is over.
+	run func(*world, event, dice)
+}
+
+// Names of the kinds that the setup or a checker refers to.
+const (
+	kindPruning   = "pruning nodes"
+	kindCorrupted = "dishonest validator"
+)
+
+var kinds = []kind{
+	{"partition", 18, 3, nil, nil, partition},
+	{"bad link", 15, 3, (*plan).peers, nil, badLink},
+
+	{"crash", 25, 4, (*plan).peers, nil, crash},
+	{"crash of all validators", 6, 1, nil, nil, crashAllValidators},
+	{"clock skew", 10, 2, (*plan).peers, nil, clockSkew},
+	{"slow disk", 10, 2, (*plan).peers, nil, slowDisk},
+	{"hanging disk", 8, 2, (*plan).peers, nil, hangingDisk},
+	{"full disk", 8, 2, (*plan).peers, nil, fullDisk},
+	{"rolled-back disk", 12, 2, (*plan).peers, nil, rolledBackDisk},
+
+	{"lagging node", 12, 2, (*plan).peers, nil, nodeFault(lagging)},
+	{"stuck node", 8, 2, (*plan).peers, nil, nodeFault(stuck)},
+	{"failing node", 10, 2, (*plan).peers, nil, nodeFault(failing)},
+	{"hanging node", 6, 2, (*plan).peers, nil, nodeFault(hanging)},
+	{"node that drops transactions", 10, 3, (*plan).validators, nil, nodeFault(dropping)},
+	{"nodes that refuse transactions", 10, 1, nil, nil, validatorsCannotSubmit},
+	{kindPruning, 5, 1, nil, nil, func(*world, event, dice) {}}, // it only configures the chain
+
+	{"contested blocks", 12, 2, nil, (*plan).hasPolicies, contestedBlocks},
+	{"empty sponsors", 12, 1, nil, nil, emptySponsors},
+	{"freeze", 10, 2, nil, (*plan).hasPolicies, freeze},
+	{"receive policy", 8, 1, nil, (*plan).hasPolicies, receivePolicy},
+	{"seizure", 6, 1, nil, (*plan).inVault, seizure},
+
+	{"exit", 15, 1, (*plan).walletNames, (*plan).inVault, exit},
+	{"committee change", 10, 1, nil, nil, func(w *world, _ event, d dice) { w.changeCommittee(d, d.chance(50)) }},
+	{"key rotation", 5, 1, nil, nil, keyRotation},
+
+	{"dishonest payer", 50, 2, nil, nil, dishonestPayer},
+	{"payer outside the protocol", 12, 2, nil, nil, outflow},
+	{kindCorrupted, 55, 2, (*plan).validators, (*plan).toleratesFaults, dishonestValidator},
+	{"dishonest former committee", 6, 1, nil, nil, formerCommittee},
+	{"dishonest submitter", 18, 1, nil, nil, dishonestSubmitter},
+}
+
+// toleratesFaults reports whether a quorum remains without the lightest validator.
+func (p *plan) toleratesFaults() bool {
+	var total, lightest uint64 = 0, p.weights[0]
+	for _, weight := range p.weights {
+		total, lightest = total+weight, min(lightest, weight)
+	}
+	return total-lightest >= quorumOf(total)
+}
+
+// quorumOf is the spec's formula. [fastpay.QuorumOf] is among the code under test.
+func quorumOf(total uint64) uint64 { return 2*total/3 + 1 }
+
+// isQuorum reports whether some members of a committee form a quorum.
+func isQuorum(c *fastpay.Committee, counts func(signer int) bool) bool {
+	var weight, total uint64
+	for i := range c.Len() {
+		if total += c.Weight(i); counts(i) {
+			weight += c.Weight(i)
+		}
+	}
+	return weight >= quorumOf(total)
+}

@@ -1,0 +1,263 @@
+package simulator
+
+import (
+	"fmt"
+	"math/big"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/crypto"
+)
+
+// ledger is the reference for the chain's state. It is built from logs, and shares no code with the peers' followers.
+type ledger struct {
+	times   []uint64 // of the blocks, by height
+	outside map[holding]int64
+	inside  map[common.Address]int64 // in the vault
+	lanes   map[common.Address][]slotUse
+	// moves are the executed payments and the ordinary transfers with a memo.
+	moves    []*move
+	executed map[fastpay.ID]*move
+	// approvals holds the last transfer with a memo from each sponsor.
+	approvals map[common.Address]approval
+	appointed map[common.Hash]uint64 // the height at which the vault registered each committee
+	// states records when an account was frozen, refused transfers, had a pending exit, or had no fee token.
+	states map[state]*spans
+}
+
+type holding struct{ token, owner common.Address }
+
+// slotUse is the transaction that used a slot of a lane.
+type slotUse struct {
+	position common.Hash // section 4.1
+	at       time.Time
+}
+
+// move is money that a payer has sent to a payee.
+type move struct {
+	id       common.Hash // tx id or memo
+	from, to common.Address
+	amount   uint64
+	height   uint64
+}
+
+type approval struct {
+	proposal common.Hash
+	time     uint64
+}
+
+type state struct {
+	account common.Address
+	name    string
+}
+
+const (
+	frozen    = "is frozen"
+	refuses   = "refuses transfers"
+	exiting   = "has a pending exit"
+	penniless = "has no fee token"
+	strayed   = "acts outside the protocol"
+	unbacked  = "holds less than it owes"
+)
+
+func newLedger() ledger {
+	return ledger{
+		times: []uint64{chainNow()}, outside: make(map[holding]int64), inside: make(map[common.Address]int64),
+		lanes: make(map[common.Address][]slotUse), executed: make(map[fastpay.ID]*move), states: make(map[state]*spans),
+		approvals: make(map[common.Address]approval), appointed: make(map[common.Hash]uint64),
+	}
+}
+
+func (l *ledger) height() uint64 { return uint64(len(l.times) - 1) }
+
+func (l *ledger) nonce(account common.Address) uint64 { return uint64(len(l.lanes[account])) }
+
+func (l *ledger) periods(account common.Address, name string) *spans {
+	if l.states[state{account, name}] == nil {
+		l.states[state{account, name}] = new(spans)
+	}
+	return l.states[state{account, name}]
+}
+
+// The methods of world in this file require mu.
+
+func (w *world) finalHeight() uint64 { return w.chain.height() - min(w.chain.height(), w.finalityLag) }
+
+func (w *world) finalTime() uint64 { return w.chain.times[w.finalHeight()] }
+
+// balance returns the money with which an account can pay.
+func (w *world) balance(account common.Address) int64 {
+	if w.inVault() {
+		return w.chain.inside[account]
+	}
+	return w.chain.outside[holding{testnet.Asset, account}]
+}
+
+// readBalance reads the same balance from the chain's state.
+func (w *world) readBalance(account common.Address) (int64, error) {
+	call := invoke(testnet.Asset, "balanceOf(address)", word(account))
+	if w.inVault() {
+		call = invoke(w.vault(), "accounts(address,address)", word(testnet.Asset), word(account))
+	}
+	var result hexutil.Bytes
+	if err := w.node.Call(&result, "eth_call", map[string]any{"to": call.To, "data": hexutil.Bytes(call.Input)}, "latest"); err != nil {
+		return 0, err
+	}
+	return new(big.Int).SetBytes(result[:32]).Int64(), nil
+}
+
+func (w *world) laneOf(account common.Address) fastpay.Lane {
+	return fastpay.Lane{ChainID: w.rules.ChainID(), Asset: testnet.Asset, Sender: account}
+}
+
+func (w *world) setState(account common.Address, name string, on bool) {
+	periods := w.chain.periods(account, name)
+	if now := time.Now(); periods.cover(now, now) != on {
+		w.logLocked("chain: %s %s: %t", w.nameOf(account), name, on)
+	}
+	periods.set(on)
+}
+
+func (w *world) nameOf(account common.Address) string {
+	switch name := w.names[account]; {
+	case name != "":
+		return name
+	case account == w.vault():
+		return "the vault"
+	}
+	return account.Hex()[:8]
+}
+
+// readBlocks records the blocks that the ledger lacks. The chain has just mined them.
+func (w *world) readBlocks() error {
+	for w.chain.height() < w.network.Chain.Height() {
+		w.chain.times = append(w.chain.times, chainNow())
+		var logs []types.Log
+		height := hexutil.Uint64(w.chain.height())
+		if err := w.node.Call(&logs, "eth_getLogs", map[string]any{"fromBlock": height, "toBlock": height}); err != nil {
+			return fmt.Errorf("reading block %d: %w", height, err)
+		}
+		for len(logs) > 0 {
+			n := 1
+			for n < len(logs) && logs[n].TxHash == logs[0].TxHash {
+				n++
+			}
+			w.readTransaction(logs[:n])
+			logs = logs[n:]
+		}
+	}
+	for _, h := range w.order {
+		if h.account != nil {
+			w.setState(addressOf(h.account), penniless, w.gasOf(h) == 0)
+		}
+	}
+	if w.inVault() {
+		w.setState(w.vault(), unbacked, w.chain.outside[holding{testnet.Asset, w.vault()}] < w.owed())
+	}
+	w.news.Notify()
+	return nil
+}
+
+// owed returns the sum of the balances in the vault.
+func (w *world) owed() (sum int64) {
+	for _, units := range w.chain.inside {
+		sum += units
+	}
+	return sum
+}
+
+var (
+	topicTransfer      = topic("Transfer(address,address,uint256)")
+	topicMemo          = topic("TransferWithMemo(address,address,uint256,bytes32)")
+	topicNonce         = topic("NonceIncremented(address,uint256,uint64)")
+	topicMovedV1       = topic("Moved(bytes32,address,address,address,uint128,uint64)")
+	topicMoved         = topic("Moved(bytes32,address,address,address,uint128,uint64,uint128)")
+	topicExiting       = topic("Exiting(address,address,uint64)")
+	topicAppointed     = topic("Appointed(bytes32,bytes32,uint64,uint64)")
+	topicBlacklist     = tempo.TopicBlacklistUpdated
+	topicReceivePolicy = tempo.TopicReceivePolicyUpdated
+)
+
+func topic(signature string) common.Hash { return crypto.Keccak256Hash([]byte(signature)) }
+
+// readTransaction records the logs of one transaction.
+func (w *world) readTransaction(logs []types.Log) {
+	var (
+		laneUser common.Address
+		moved    *move
+	)
+	for _, l := range logs {
+		address := func(i int) common.Address { return common.BytesToAddress(l.Topics[i][:]) }
+		data := func(i int) int64 {
+			return new(big.Int).SetBytes(l.Data[min(32*i, len(l.Data)):min(32*i+32, len(l.Data))]).Int64()
+		}
+		switch l.Topics[0] {
+		case topicTransfer:
+			w.chain.outside[holding{l.Address, address(1)}] -= data(0)
+			w.chain.outside[holding{l.Address, address(2)}] += data(0)
+		case topicMemo:
+			if h := w.hosts[w.names[address(1)]]; h != nil && h.account != nil {
+				w.chain.approvals[address(1)] = approval{l.Topics[3], chainNow()}
+			} else if l.Address == testnet.Asset && address(1) != w.vault() {
+				moved = &move{id: l.Topics[3], from: address(1), to: address(2), amount: uint64(data(0)), height: l.BlockNumber}
+				w.chain.moves = append(w.chain.moves, moved)
+			}
+		case topicNonce:
+			if key := w.laneOf(address(1)).NonceKey(w.epochs[0].committee); !w.inVault() && l.Topics[2] == key.Bytes32() {
+				laneUser = address(1)
+			}
+		case topicMoved, topicMovedV1:
+			w.readMoved(&move{l.Topics[1], address(2), address(3), uint64(data(1)), l.BlockNumber}, data(3))
+		case topicExiting:
+			w.setState(address(2), exiting, true)
+		case topicAppointed:
+			w.chain.appointed[l.Topics[1]] = l.BlockNumber
+		case topicBlacklist:
+			w.setState(address(3), frozen, data(0) == 1)
+		case topicReceivePolicy:
+			w.setState(address(1), refuses, data(0) == 0)
+		}
+	}
+	switch seq := w.chain.nonce(laneUser); {
+	case laneUser == common.Address{}:
+	case moved != nil:
+		w.execute(moved)
+	default:
+		w.logLocked("chain: slot %d of %s is used without a payment", seq, w.nameOf(laneUser))
+		w.chain.lanes[laneUser] = append(w.chain.lanes[laneUser], slotUse{w.laneOf(laneUser).Foreign(seq, logs[0].TxHash), time.Now()})
+	}
+}
+
+// readMoved records a change of balances in the vault.
+func (w *world) readMoved(m *move, fee int64) {
+	var nobody common.Address
+	if m.from != nobody {
+		w.chain.inside[m.from] -= int64(m.amount) + fee
+	}
+	if m.to != nobody {
+		w.chain.inside[m.to] += int64(m.amount)
+	}
+	switch last := len(w.chain.moves) - 1; {
+	case m.id != common.Hash{}:
+		w.chain.moves = append(w.chain.moves, m)
+		w.execute(m)
+	case m.to != nobody:
+	case last >= 0 && w.chain.moves[last].height == m.height && w.chain.moves[last].to == m.from && w.chain.moves[last].amount == m.amount:
+		// This is the second log of a payout.
+	default:
+		w.setState(m.from, exiting, false)
+	}
+}
+
+func (w *world) execute(m *move) {
+	w.logLocked("chain: block %d executes %s", m.height, short(m.id))
+	w.chain.executed[m.id] = m
+	w.chain.lanes[m.from] = append(w.chain.lanes[m.from], slotUse{m.id, time.Now()})
+}
+
+func short(id common.Hash) string { return id.Hex()[2:8] }

@@ -1,0 +1,226 @@
+package simulator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/testnet"
+)
+
+const (
+	checkAccepted  = "accepted means settled"
+	checkCertified = "certified means settled"
+	checkLiveness  = "payments resume after faults"
+)
+
+// checkSettlement checks I11 for every payment that the chain has not executed.
+func (w *world) checkSettlement() {
+	w.locked(func() {
+		for _, p := range w.payments.all {
+			if w.chain.executed[p.id] != nil || len(p.proved) == 0 {
+				continue
+			}
+			check, party := checkAccepted, w.responsibleForAccepted(p)
+			if party == "" {
+				check, party = checkCertified, w.responsibleForCertified(p)
+			}
+			switch {
+			case party != "" && !w.mayBeVoid(p):
+				w.failLocked(check, "%s was not executed, although %s could have settled it", w.describe(p), party)
+			case !p.accepted.IsZero():
+				w.result.counts["accepted payments lost to an exception"]++
+			}
+		}
+	})
+}
+
+// lastChance returns the latest time at which a node takes a payment and everything that it needed at a given time.
+func (w *world) lastChance(p *payment, at time.Time) time.Time {
+	deadline := min(p.ValidBefore, p.epoch.end)
+	unused := func(a *payment) bool {
+		return a.Seq >= w.chain.nonce(a.Sender) || w.chain.lanes[a.Sender][a.Seq].at.After(at)
+	}
+	for _, a := range w.ancestors(p, unused) {
+		if w.chain.executed[a.id] == nil && timeOf(a.ValidBefore).After(at) {
+			deadline = min(deadline, a.ValidBefore)
+		}
+	}
+	return timeOf(deadline).Add(-3 * time.Second)
+}
+
+// hadTime reports whether all hosts were sound at once, and the chain had room, for long enough between two times. A
+// shorter period counts if it has no fault at all, because nobody should rely on a payment that lacks the time.
+func (w *world) hadTime(from, to time.Time, hosts ...*host) bool {
+	length := max(0, min(to.Sub(from), 15*time.Second+w.blocks(12)))
+	for start := from; ; start = start.Add(time.Second) {
+		end := start.Add(length)
+		if !w.contested.touch(start, end) && !slices.ContainsFunc(hosts, func(h *host) bool { return !h.sound(start, end) }) {
+			return true
+		}
+		if end.Add(time.Second).After(to) {
+			return false
+		}
+	}
+}
+
+// responsibleForAccepted names those who had to settle a payment because its payee accepted it, or returns "".
+func (w *world) responsibleForAccepted(p *payment) string {
+	payee := w.hosts[w.names[p.Recipient]]
+	if p.accepted.IsZero() || payee.rolledBack.After(p.accepted) {
+		return ""
+	}
+	last := w.lastChance(p, p.accepted)
+	if w.hasOwnGas(payee) && len(*w.chain.periods(p.Recipient, frozen)) == 0 && w.hadTime(p.accepted.Add(last.Sub(p.accepted)/3), last, payee) {
+		return "its payee"
+	}
+	honest := slices.DeleteFunc(slices.Clone(p.epoch.members), func(h *host) bool { return h.dishonest })
+	if w.hadTime(p.accepted, last, append(honest, payee)...) {
+		return "its payee and the honest validators"
+	}
+	for _, h := range honest {
+		if w.sponsorBalance == ample && w.hadTime(p.accepted, last, payee, h) {
+			return "its payee and " + h.name
+		}
+	}
+	return ""
+}
+
+// responsibleForCertified names those who had to settle a payment because the honest validators held its QC, or returns
+// "". Unlike a payee, they cannot refuse a QC that arrives late.
+func (w *world) responsibleForCertified(p *payment) string {
+	var (
+		honest []*host
+		since  time.Time
+	)
+	for _, h := range p.epoch.members {
+		if h.dishonest {
+			continue
+		}
+		if honest = append(honest, h); p.proved[h].IsZero() || !h.rolledBack.IsZero() {
+			return ""
+		}
+		if p.proved[h].After(since) {
+			since = p.proved[h]
+		}
+	}
+	last := w.lastChance(p, since)
+	if p.forged || last.Sub(since) < w.blocks(3) || !w.hadTime(since, last, honest...) {
+		return ""
+	}
+	return "the honest validators"
+}
+
+// checkLiveness has some wallets pay after the faults have ended. Each one with money must get a QC. A lane can be
+// blocked for max_life by a payment from the time of the faults.
+func (w *world) checkLiveness() {
+	var probes sync.WaitGroup
+	wallets := w.honest(p2p.RoleClient)
+	for _, h := range wallets[:min(4, len(wallets))] {
+		probes.Go(func() {
+			var id fastpay.ID
+			w.eventually(checkLiveness, time.Duration(w.maxLife)*time.Second+30*time.Second+w.blocks(10), func() (problem string) {
+				w.use(h, func(ctx context.Context, p *testnet.Peer) { problem = w.probe(ctx, h, p.Client, &id) })
+				return problem
+			})
+		})
+	}
+	probes.Wait()
+}
+
+// probe returns why a wallet has no QC for the payment id yet. It makes a new payment if there is none or it has failed.
+func (w *world) probe(ctx context.Context, h *host, c *client.Client, id *fastpay.ID) string {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	var excused bool
+	if w.locked(func() { excused = w.cannotPay(h) }); excused {
+		return ""
+	}
+	var err error
+	if *id == (fastpay.ID{}) {
+		*id, err = c.Pay(ctx, orderOf(addressOf(w.bystanders[1]), 1))
+	}
+	if errors.Is(err, client.ErrRival) && !h.rolledBack.IsZero() {
+		w.must(c.Resume(h.wallet.address)) // the other wallet is this one before the backup was restored
+	}
+	if err != nil {
+		return fmt.Sprintf("%s cannot pay: %v", h.name, err)
+	}
+	stage, err := c.Wait(ctx, *id, fastpay.StageCertified)
+	if err == nil && !stage.BadEnd() {
+		return ""
+	}
+	problem := fmt.Sprintf("payment %s of %s is %s", short(*id), h.name, stage)
+	if stage.BadEnd() {
+		*id = fastpay.ID{}
+	}
+	return problem
+}
+
+// cannotPay reports whether a wallet has a documented reason not to get a QC. mu must be held.
+func (w *world) cannotPay(h *host) bool {
+	account, now := h.wallet.address, time.Now()
+	funds := w.balance(account)
+	for _, p := range w.payments.bySender[account] {
+		if w.isPending(p) && p.Recipient != addressOf(w.bystanders[1]) {
+			funds -= p.debit()
+		}
+	}
+	return funds < 10*cent || w.chain.periods(account, exiting).cover(now, now) ||
+		uint64(len(w.payments.bySender[account])) >= w.perPayer
+}
+
+// awaitOutcomes waits until no certified or honest payment can be executed any more, and that is final.
+func (w *world) awaitOutcomes() {
+	isOpen := func(p *payment) bool {
+		return w.isPending(p) && p.ValidBefore < chainNow()+2*w.maxLife && (p.isCertifiable() || len(p.proved) > 0 || w.hosts[w.names[p.Sender]] != nil)
+	}
+	for quiet := uint64(0); quiet <= w.finalityLag && w.awaitBlock(); {
+		w.locked(func() {
+			if quiet++; slices.ContainsFunc(w.payments.all, isOpen) {
+				quiet = 0
+			}
+		})
+	}
+}
+
+// checkStages checks I9: in the end every peer reports the chain's result for each certified payment that it holds.
+func (w *world) checkStages() {
+	for _, h := range w.honest() {
+		w.eventually(checkStages, time.Minute, func() (problem string) {
+			stages := make(map[fastpay.ID]fastpay.Stage)
+			w.use(h, func(_ context.Context, p *testnet.Peer) {
+				p.Replica.Read(func(b *fastpay.Board) {
+					b.Changes(0, func(item fastpay.Item) { stages[item.ID()] = item.Stage() })
+				})
+			})
+			w.locked(func() {
+				for id, stage := range stages {
+					p := w.payments.byID[id]
+					if p == nil || p.proved[h].IsZero() || w.isPending(p) || h.wallet != nil && p.Sender != h.wallet.address && p.Recipient != h.wallet.address {
+						continue
+					}
+					if executed := w.chain.executed[id] != nil; executed && stage != fastpay.StageFinalized || !executed && !stage.BadEnd() {
+						problem = fmt.Sprintf("%s still reports %s as %s", h.name, w.describe(p), stage)
+					}
+				}
+			})
+			if w.mayLackHistory(h) {
+				return ""
+			}
+			return problem
+		})
+	}
+}
+
+// mayLackHistory reports whether the chain's nodes may have pruned blocks that a peer missed.
+func (w *world) mayLackHistory(h *host) (lacks bool) {
+	w.locked(func() { lacks = w.has(kindPruning) && w.chain.height() > keptReceipts && len(h.impaired) > 0 })
+	return lacks
+}
