@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	log "github.com/ipfs/go-log/v2"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -66,7 +66,7 @@ const (
 type Registry struct {
 	now func() time.Time
 
-	mu      sync.Mutex // guards entries, and is held while checks run
+	mu      wake.Mutex // guards entries, and is held while checks run
 	entries []*entry   // in order of registration
 }
 

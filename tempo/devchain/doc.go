@@ -7,7 +7,8 @@
 // events and errors; fees paid in tokens; reverted transactions that consume their nonce; transactions in order of
 // arrival; and a finalized block that trails the latest. By default it runs hardfork T4, which like every current node
 // rejects nonce keys with the prefix 0x5b. At T3 such keys select sub-block lanes. At [T12] it runs contracts on
-// go-ethereum's virtual machine. See Config.Fork.
+// go-ethereum's virtual machine, and the first development account can freeze accounts as the tokens' issuer. See
+// Config.Fork.
 //
 // For ordinary wallets it also accepts Ethereum's legacy, EIP-2930 and EIP-1559 transactions, and estimates gas
 // and fees.

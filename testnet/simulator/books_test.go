@@ -76,7 +76,7 @@ func (w *world) compareBooks(ctx context.Context, h *host, c *client.Client) err
 			if m.to == h.wallet.address && m.from != m.to {
 				unbooked[income{m.from, m.amount}]++
 				total += m.amount
-				if p := w.payments.byID[m.id]; p != nil {
+				if p := w.payments.byID[m.id]; p != nil && w.chain.executed[m.id] == m {
 					byNote[p.Note] += m.amount
 				}
 			}

@@ -22,6 +22,7 @@ type epoch struct {
 	proposal  common.Hash
 	members   []*host              // by signer index
 	keys      []ed25519.PrivateKey // by signer index
+	chosen    bool                 // the chain shows enough approvals
 	active    bool                 // its predecessor has signed the succession
 	end       uint64               // the start of the successor once that is active, and otherwise the committee's end
 }
@@ -175,7 +176,7 @@ func (w *world) awaitSuccession(old, next *epoch) bool {
 	if !w.wasChosen(old, next) {
 		return false
 	}
-	w.locked(func() { old.end = next.committee.Start() })
+	w.locked(func() { old.end, next.chosen = next.committee.Start(), true })
 	w.sleep(time.Until(timeOf(next.committee.Start())))
 	w.eventuallyAfterFaults(checkLiveness, 30*time.Second+w.blocks(5), func() string {
 		if !slices.ContainsFunc(w.honest(p2p.RoleValidator), func(h *host) bool { return w.knows(h, next) }) {

@@ -1,22 +1,15 @@
 package simulator
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
-	"github.com/allegro-p2p/allegro/p2p/p2ptest"
-	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/rlp"
-	"github.com/holiman/uint256"
 )
 
 // dishonestPayer signs arbitrary envelopes, and sends them to any validators at any time. It knows every payment and
@@ -42,8 +35,6 @@ func dishonestPayer(w *world, e event, d dice) {
 			part := between(d, 0, len(validators))
 			s.deliver(d, w.sign(key, first), validators[:part])
 			s.deliver(d, w.sign(key, second), validators[part:])
-		case n == 8:
-			s.sendMalformed(d, w.sign(key, w.invent(d, key, odd)), pick(d, validators...))
 		default:
 			s.deliver(d, w.sign(key, w.invent(d, key, odd)), some(d, validators, pick(d, 60, 100, 100)))
 		}
@@ -200,12 +191,12 @@ func (w *world) inventTransfer(d dice, env *fastpay.Envelope, path, credits []*p
 	}
 	env.Recipient = pick(d, wallet, wallet, wallet, other, other, other, addressOf(w.bystanders[0]))
 	env.Payout = w.inVault() && d.chance(10)
-	if w.inVault() && d.chance(odd) {
+	if d.chance(odd) {
 		env.Recipient = pick(d, w.vault(), env.Sender, newAddress(d))
 	}
 	fee := w.highestFee()
 	if d.chance(odd) {
-		fee = pick(d, 0, fee/10, 3*fee)
+		fee = pick(d, 0, fee/10, w.baseFee(), w.baseFee(), 3*fee)
 	}
 	funds := w.balance(env.Sender) - int64(fee)
 	for _, p := range credits {
@@ -225,156 +216,4 @@ func (w *world) inventTransfer(d dice, env *fastpay.Envelope, path, credits []*p
 	}
 	env.Amount.SetUint64(uint64(max(1, amount)))
 	env.Fee.SetUint64(fee)
-}
-
-// outflow uses a dishonest payer's account without the network: it moves the money away, uses the lane's slot, or exits
-// the vault.
-func outflow(w *world, _ event, d dice) {
-	key := pick(d, w.accomplices...)
-	account := addressOf(key)
-	w.awaitAcceptance()
-	if w.inVault() {
-		contract := w.vault()
-		w.transact(key, tx76.Call{To: &contract, Input: w.vaultVersion.EncodeRequestExit(testnet.Asset, account)})
-		if w.sleep(time.Duration(w.maxLife)*time.Second + w.blocks(1)) {
-			w.enact(key, tx76.Call{To: &contract, Input: w.vaultVersion.EncodeCompleteExit(testnet.Asset, account)})
-		}
-		return
-	}
-	var balance, nonce uint64
-	w.locked(func() {
-		w.setState(account, strayed, true)
-		balance, nonce = uint64(w.balance(account)), w.chain.nonce(account)
-	})
-	input := tempo.EncodeTransfer(addressOf(w.bystanders[1]), uint256.NewInt(pick(d, 1, balance/2, balance)))
-	tx := w.newTransaction(1_000_000, 5*gwei, tx76.Call{To: &testnet.Asset, Input: input})
-	if d.chance(50) {
-		tx.NonceKey, tx.Nonce = w.laneOf(account).NonceKey(w.rules.Committees()[0]), nonce
-	}
-	w.log("%s sends its own transaction: %s", w.names[account], errorText(w.send(tx, key)))
-}
-
-// stranger is a peer that sends arbitrary bytes.
-type stranger struct {
-	world    *world
-	raw      *p2ptest.Raw
-	requests sync.WaitGroup
-}
-
-// newStranger returns a stranger that is connected to the reachable validators, or nil if the run has failed.
-func (w *world) newStranger(name string) *stranger {
-	raw, err := p2ptest.NewRaw(w.links.Host(name), w.network.File().Digest(), w.rules.Committees()[0].ID())
-	if !w.must(err) {
-		return nil
-	}
-	s := &stranger{world: w, raw: raw}
-	for _, h := range w.honest(p2p.RoleValidator) {
-		s.submit(h, nil)
-	}
-	return s
-}
-
-func (s *stranger) close() {
-	s.requests.Wait()
-	s.world.must(s.raw.Close())
-}
-
-// wirePayment is an item of a tx message or a submit request.
-type wirePayment struct {
-	Tx      rlp.RawValue
-	Parents []rlp.RawValue
-}
-
-// deliver sends a payment to some validators, with any QCs. It does nothing if p is nil.
-func (s *stranger) deliver(d dice, p *payment, to []*host) {
-	if p == nil {
-		return
-	}
-	item := wirePayment{Tx: p.tx.Encode()}
-	s.world.locked(func() {
-		for _, id := range some(d, append([]fastpay.ID{p.Prev}, p.Parents...), 70) {
-			if known := s.world.payments.byID[id]; known != nil && len(item.Parents) < fastpay.MaxParents {
-				if qc := anyQC(d, known); qc != nil {
-					item.Parents = append(item.Parents, qc.Encode())
-				}
-			}
-		}
-	})
-	if d.chance(15) {
-		s.publish(p.CommitteeID, "tx", []wirePayment{item})
-		return
-	}
-	for _, h := range to {
-		s.submit(h, &item)
-	}
-}
-
-// anyQC returns a payment's QC, or sometimes one with too few or repeated votes. It returns nil if there is none. mu must
-// be held.
-func anyQC(d dice, p *payment) *fastpay.QC {
-	if qc := p.qc(); qc != nil || len(p.votes) == 0 || d.chance(70) {
-		return qc
-	}
-	votes := p.certificates()
-	for repeat := d.chance(50); repeat && len(votes) < p.epoch.committee.Len(); {
-		votes = append(votes, votes[len(votes)-1])
-	}
-	return fastpay.NewQC(p.epoch.committee, p.tx, votes)
-}
-
-// sendMalformed sends a payment with a field that was changed after signing. It does nothing if p is nil.
-func (s *stranger) sendMalformed(d dice, p *payment, to *host) {
-	if p == nil {
-		return
-	}
-	env := p.Envelope
-	pick(d,
-		func() { env.ChainID++ },
-		func() { env.CommitteeID[0]++ },
-		func() { env.Asset[19]++ },
-		func() { env.Amount.SubUint64(&env.Amount, 1) },
-		func() { env.Sender = s.world.host(s.world.wallets[0].name).wallet.address },
-	)()
-	tx, err := rlp.EncodeToBytes([]any{&env, p.tx.Signature()})
-	if s.world.must(err) {
-		s.submit(to, &wirePayment{Tx: tx})
-	}
-}
-
-func (s *stranger) publish(committee common.Hash, kind string, value any) {
-	data, err := rlp.EncodeToBytes(value)
-	if s.world.must(err) {
-		s.world.must(s.raw.PublishValue(context.Background(), fastpay.TopicPrefix(committee)+"/"+kind, data))
-	}
-}
-
-// submit connects to a validator, and sends it an item unless that is nil. It does not wait.
-func (s *stranger) submit(to *host, item *wirePayment) {
-	w, link := s.world, s.world.links.Host(to.name)
-	s.requests.Go(func() {
-		ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
-		defer cancel()
-		if err := s.raw.Connect(ctx, link.Addr()); err != nil || item == nil {
-			return // the validator may be down
-		}
-		request, err := rlp.EncodeToBytes([]*wirePayment{item})
-		w.must(err)
-		response, err := s.raw.Request(ctx, link.PeerID(), "/allegro/submit/2", request)
-		if err != nil {
-			w.count("unanswered requests")
-			return
-		}
-		var results []struct {
-			ID           common.Hash
-			Certificates []rlp.RawValue
-			Rejects      []struct {
-				Code, Text string
-				Retryable  bool
-			}
-		}
-		if w.must(rlp.DecodeBytes(response, &results)) && len(results[0].Rejects) > 0 {
-			w.count("code: " + results[0].Rejects[0].Code)
-			w.log("%s refuses %s: %s", to.name, short(results[0].ID), results[0].Rejects[0].Text)
-		}
-	})
 }

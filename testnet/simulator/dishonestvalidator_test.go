@@ -9,9 +9,11 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/validator"
+	"github.com/ethereum/go-ethereum/rlp"
 )
 
 // dishonestValidator replaces a validator, for the rest of the run, with a node that votes for every payment and
@@ -73,7 +75,7 @@ func (w *world) newTraitor(h *host, d dice) *traitor {
 	cfg.Version, cfg.Rules, cfg.Jitter = "traitor", w.rules, func() float64 { return 0.5 }
 	cfg.NetworkDigest, cfg.NetworkParts, cfg.Committee, cfg.Members = file.Digest(), file.Parts(), t.committee.ID(), peer.Members(file)
 	cfg.ValidatorKey, cfg.SignHello = t.key.Public().(ed25519.PublicKey), signer.SignHello
-	cfg.Sink, cfg.Responder, cfg.Cosigner = recorder, recorder, t
+	cfg.Sink, cfg.Responder, cfg.Cosigner, cfg.Successions = recorder, recorder, t, t
 	w.links.Host(h.name).Configure(&cfg)
 	var err error
 	if t.node, err = p2p.New(cfg); !w.must(err) {
@@ -205,4 +207,31 @@ func (t *traitor) Cosign(_ context.Context, c *fastpay.Committee, list []fastpay
 		return [64]byte{}, errors.New("refused")
 	}
 	return c.SignList(t.key, list[n-1:])
+}
+
+// Successors implements [p2p.SuccessionResponder]. It claims that the epoch ends soon, or that the traitor alone is the
+// next committee.
+func (t *traitor) Successors(p2p.SuccessionRequest) (resp p2p.SuccessionResponse) {
+	var (
+		w, c = t.world, t.committee
+		n    int
+	)
+	if w.locked(func() { n = t.dice.IntN(20) }); n > 1 {
+		return p2p.SuccessionResponse{Chosen: number(1), Start: chainNow() + 2}
+	}
+	next := w.network.File().Committees[0]
+	next.Epoch, next.Start, next.Members = next.Epoch+1, chainNow(), []netfile.Member{w.seat(w.host(t.name), t.key, 1)}
+	successor, seats, err := w.network.File().Propose(next, nil)
+	if !w.must(err) {
+		return resp
+	}
+	content := fastpay.ProposalContent(c, successor, seats)
+	vote := ed25519.Sign(t.key, fastpay.SuccessionDigest(c.ID(), fastpay.ProposalDigest(content)).Bytes())
+	var votes []fastpay.Word
+	for signer := range c.Len() {
+		if signer == t.signer || n == 1 {
+			votes = append(votes, fastpay.Word{Signer: uint64(signer), Signature: vote})
+		}
+	}
+	return p2p.SuccessionResponse{Successions: [][]byte{w.encode(rlp.RawValue(content), votes)}}
 }

@@ -19,6 +19,7 @@ type disk struct {
 	mu      sync.Mutex // guards the fields below
 	files   *vfs.MemFS
 	latency time.Duration // of a sync of the database's log
+	changed time.Time     // when latency was set
 	full    bool
 }
 
@@ -27,7 +28,24 @@ func newDisk() *disk { return &disk{files: vfs.NewCrashableMem()} }
 func (d *disk) mount() vfs.FS {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return errorfs.Wrap(d.files, d)
+	return mounted{errorfs.Wrap(d.files, d), d}
+}
+
+type mounted struct {
+	vfs.FS
+	disk *disk
+}
+
+// ReuseForWrite extends the faults to recycled logs, which errorfs leaves out.
+func (m mounted) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	file, err := m.FS.ReuseForWrite(oldname, newname, category)
+	if err != nil {
+		return nil, err
+	}
+	return errorfs.WrapFile(file, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		op.Path = newname
+		return m.disk.MaybeError(op)
+	})), nil
 }
 
 // MaybeError implements [errorfs.Injector].
@@ -58,7 +76,17 @@ func (d *disk) String() string { return "simulated disk" }
 func (d *disk) degrade(latency time.Duration, full bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.latency, d.full = latency, full
+	d.latency, d.changed, d.full = latency, time.Now(), full
+}
+
+// latencySince returns the time that every sync has taken since a moment.
+func (d *disk) latencySince(t time.Time) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.changed.Before(t) {
+		return 0
+	}
+	return d.latency
 }
 
 // repair ends the disk's faults, and completes the syncs that are waiting.

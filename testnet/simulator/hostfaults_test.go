@@ -87,7 +87,12 @@ func (w *world) stallDisk(e event, latency time.Duration) {
 
 // delaySyncs slows a disk down. When Pebble's table in memory is full, Pebble waits for a sync while holding mutexes,
 // which would stop virtual time. A large write first makes it allocate a table with enough room.
+//
+// An aggregator's archive holds a [sync.RWMutex] during every sync, so its disk cannot be slow.
 func (w *world) delaySyncs(h *host, latency time.Duration) {
+	if h.role == p2p.RoleAggregator {
+		return
+	}
 	store, key := h.boot().store, []byte("\xffballast")
 	ballast := store.NewWrite()
 	if w.must(errors.Join(ballast.Set(key, make([]byte, 2<<20)), ballast.Delete(key), store.Commit(ballast, true))) {

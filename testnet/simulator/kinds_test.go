@@ -50,7 +50,8 @@ var kinds = []kind{
 	{"key rotation", 5, 1, nil, nil, keyRotation},
 
 	{"dishonest payer", 50, 2, nil, nil, dishonestPayer},
-	{"payer outside the protocol", 12, 2, nil, nil, outflow},
+	{"payer outside the protocol", 20, 2, nil, nil, strayingPayer},
+	{"forger", 20, 1, nil, nil, forger},
 	{kindCorrupted, 55, 2, (*plan).validators, (*plan).toleratesFaults, dishonestValidator},
 	{"dishonest former committee", 6, 1, nil, nil, formerCommittee},
 	{"dishonest submitter", 18, 1, nil, nil, dishonestSubmitter},

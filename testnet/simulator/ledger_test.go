@@ -255,8 +255,12 @@ func (w *world) readMoved(m *move, fee int64) {
 }
 
 func (w *world) execute(m *move) {
-	w.logLocked("chain: block %d executes %s", m.height, short(m.id))
-	w.chain.executed[m.id] = m
+	if p := w.payments.byID[m.id]; p != nil && (p.Sender != m.from || p.Recipient != m.to || p.Amount.Uint64() != m.amount) {
+		w.logLocked("chain: block %d has another transfer with the memo %s", m.height, short(m.id))
+	} else {
+		w.logLocked("chain: block %d executes %s", m.height, short(m.id))
+		w.chain.executed[m.id] = m
+	}
 	w.chain.lanes[m.from] = append(w.chain.lanes[m.from], slotUse{m.id, time.Now()})
 }
 

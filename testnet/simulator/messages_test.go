@@ -112,6 +112,9 @@ func (r *receiver) check(box *inbox, id fastpay.ID, doc *orders.Document, m orde
 	case doc.Kind != orders.KindAccepted && first == nil && box.restored.IsZero():
 		w.failLocked(checkMessages, "%s has sent %s for an order that it has not accepted", name, doc.MessageID)
 	}
+	if r.boot.skew == 0 && m.At.After(r.boot.from) {
+		w.checkDurable(r.host, m.At, "message "+doc.MessageID)
+	}
 	box.messages[doc.MessageID], box.unacknowledged[queueOf(doc)] = &message{body: string(m.Body)}, doc.MessageID
 	if p := w.payments.byID[id]; p != nil && doc.Transfer == nil {
 		w.checkStage(r.host, p, doc.Stage)
@@ -142,9 +145,11 @@ func (r *receiver) checkAcceptance(p *payment, stage fastpay.Stage, at time.Time
 		return
 	case p.ValidBefore > p.epoch.end:
 		problem = "it outlives its epoch"
-	case policy == "limited" && p.Amount.Uint64() > limitedTotal:
+	case policy == "limited" && w.outstanding(p)+p.Amount.Uint64() > limitedTotal:
 		problem = "it exceeds the limit"
-	case policy == "default" && r.host.sound(at, at) && timeOf(p.ValidBefore).Sub(at) < 59*time.Second:
+	case policy == "limited" && p.Seq > w.chain.nonce(p.Sender):
+		problem = "it exceeds max_depth"
+	case r.host.sound(at, at) && timeOf(p.ValidBefore).Sub(at) < leastMargin(policy, p):
 		problem = "too little time remains to settle it alone"
 	}
 	if problem != "" {
@@ -153,6 +158,25 @@ func (r *receiver) checkAcceptance(p *payment, stage fastpay.Stage, at time.Time
 	p.accepted = at
 	w.result.counts["payments accepted at CERTIFIED"]++
 	w.payments.accepted.Notify()
+}
+
+// outstanding returns the amount that a payment's payee has accepted and the chain can still execute.
+func (w *world) outstanding(p *payment) (sum uint64) {
+	for _, other := range w.payments.all {
+		if other != p && other.Recipient == p.Recipient && other.accepted.After(w.hosts[w.names[p.Recipient]].rolledBack) &&
+			!other.accepted.After(p.seen) && w.isPending(other) && !other.ended[w.hosts[w.names[p.Recipient]]] {
+			sum += other.Amount.Uint64()
+		}
+	}
+	return sum
+}
+
+// leastMargin returns the time that a policy requires between the acceptance of a payment and its expiry.
+func leastMargin(policy string, p *payment) time.Duration {
+	if policy == "default" {
+		return time.Minute + time.Duration(p.Amount.Uint64()/dollar)*10*time.Second
+	}
+	return 10 * time.Second
 }
 
 // checkMessages checks that each message of each order is acknowledged in the end.

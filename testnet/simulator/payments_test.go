@@ -16,10 +16,12 @@ import (
 // payments is the reference for what has been signed: every payment and vote that any honest peer or dishonest
 // participant has held.
 type payments struct {
-	byID     map[fastpay.ID]*payment
-	all      []*payment // in order of appearance
-	bySender map[common.Address][]*payment
-	accepted wake.Broadcast // a payee has accepted a payment at CERTIFIED
+	byID      map[fastpay.ID]*payment
+	all       []*payment // in order of appearance
+	bySender  map[common.Address][]*payment
+	malformed map[fastpay.ID]bool // ids that no peer may hold
+	roots     map[signedRoot]bool // that honest validators have signed
+	accepted  wake.Broadcast      // a payee has accepted a payment at CERTIFIED
 }
 
 type payment struct {
@@ -40,12 +42,16 @@ type payment struct {
 	// accepted is when its payee accepted it at CERTIFIED.
 	accepted time.Time
 
+	rejected  bool // its payer has reported it as REJECTED
 	forged    bool // its votes are from the keys of a former committee
 	submitted bool // a dishonest submitter has sent it to an ordinary account's lane
 }
 
 func newPayments() payments {
-	return payments{byID: make(map[fastpay.ID]*payment), bySender: make(map[common.Address][]*payment)}
+	return payments{
+		byID: make(map[fastpay.ID]*payment), bySender: make(map[common.Address][]*payment),
+		malformed: make(map[fastpay.ID]bool), roots: make(map[signedRoot]bool),
+	}
 }
 
 func (p *payment) debit() int64 { return int64(p.Amount.Uint64() + p.Fee.Uint64()) }
@@ -64,7 +70,7 @@ func (p *payment) certificates() []*fastpay.Certificate {
 	return slices.SortedFunc(maps.Values(p.votes), func(a, b *fastpay.Certificate) int { return cmp.Compare(a.Signer(), b.Signer()) })
 }
 
-// The methods of world in this file require mu, except for observe.
+// The methods of world in this file require mu.
 
 // record adds a payment of a known committee.
 func (w *world) record(tx *fastpay.Tx, c *fastpay.Committee) *payment {
@@ -110,7 +116,7 @@ func (w *world) recordVote(p *payment, vote *fastpay.Certificate, seenAt *host) 
 	if p.votes[signer] == nil {
 		p.votes[signer], p.holders[signer] = vote, make(map[*host]time.Time)
 		if !voter.dishonest && !p.forged {
-			w.checkVote(p, signer, seenAt == voter)
+			w.checkVote(p, vote, seenAt == voter)
 		}
 	}
 	if seenAt != nil && p.holders[signer][seenAt].IsZero() {
@@ -141,61 +147,4 @@ func (w *world) ancestors(p *payment, follow func(*payment) bool) []*payment {
 		}
 	}
 	return found
-}
-
-// sighting is the state of a payment at a peer.
-type sighting struct {
-	tx        *fastpay.Tx
-	committee *fastpay.Committee
-	votes     []*fastpay.Certificate
-	stage     fastpay.Stage
-	qc        *fastpay.QC
-}
-
-// observe records and checks everything that appears on a peer's Board, until the peer loses power.
-func (w *world) observe(h *host, b *boot) {
-	for version := uint64(0); ; {
-		var (
-			changed   = b.peer.Replica.Changed()
-			sightings []sighting
-			evidence  []*fastpay.Evidence
-		)
-		b.peer.Replica.Read(func(board *fastpay.Board) {
-			board.Changes(version, func(item fastpay.Item) {
-				s := sighting{tx: item.Tx(), committee: item.Committee(), votes: board.Certificates(item.ID()), stage: item.Stage()}
-				s.qc, _ = board.QC(item.ID()) // nil without one
-				sightings = append(sightings, s)
-			})
-			version, evidence = board.Version(), board.Evidence()
-		})
-		if b.off.Load() {
-			return
-		}
-		w.locked(func() {
-			for _, s := range sightings {
-				p := w.record(s.tx, s.committee)
-				for _, vote := range s.votes {
-					w.recordVote(p, vote, h)
-				}
-				if s.qc != nil && p.proved[h].IsZero() {
-					p.proved[h] = time.Now()
-					w.checkQC(h, p, s.qc)
-				}
-				p.ended[h] = s.stage.BadEnd()
-				w.checkStage(h, p, s.stage)
-			}
-			w.checkConvictions(h, evidence)
-		})
-		select {
-		case <-changed:
-		case <-b.ctx.Done():
-			return
-		case <-b.peer.Done():
-			if err := b.peer.Stop(); !b.mayExit.Load() {
-				w.fail(checkRuns, "%s has exited: %v", h.name, err)
-			}
-			w.locked(b.stop)
-			return
-		}
-	}
 }

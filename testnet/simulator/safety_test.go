@@ -12,8 +12,7 @@ import (
 // The checkers in this file run whenever the reference learns something. They require mu.
 
 const (
-	checkVoting     = "votes follow the rules"
-	checkOneVote    = "one vote per slot"
+	checkDurable    = "peers persist before they send"
 	checkOneQC      = "one certified payment per slot"
 	checkFunded     = "certified payments are funded"
 	checkQuorum     = "a QC has a quorum"
@@ -21,98 +20,6 @@ const (
 	checkConviction = "no honest peer is convicted"
 	checkConserved  = "money is conserved"
 )
-
-// checkVote checks an honest validator's vote. prompt means that the validator has just signed it.
-func (w *world) checkVote(p *payment, signer int, prompt bool) {
-	voter := p.epoch.members[signer]
-	for _, other := range w.payments.bySender[p.Sender] {
-		if other != p && other.epoch == p.epoch && other.Seq == p.Seq && other.Restart == p.Restart && !other.forged &&
-			other.votes[signer] != nil && !w.mayHaveForgotten(voter, other, signer) {
-			w.failLocked(checkOneVote, "%s has voted for %s and %s", voter.name, w.describe(other), w.describe(p))
-		}
-	}
-	problem := w.timelessFault(p)
-	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.sound(since, time.Now()) {
-		problem = w.currentFault(p, voter, since)
-	}
-	if problem != "" {
-		w.failLocked(checkVoting, "%s has voted for %s, although %s", voter.name, w.describe(p), problem)
-	}
-}
-
-// mayHaveForgotten reports whether a validator with a restored disk could have missed its own vote in its recovery,
-// because some honest validator did not have it.
-func (w *world) mayHaveForgotten(voter *host, p *payment, signer int) bool {
-	return !voter.rolledBack.IsZero() && slices.ContainsFunc(p.epoch.members, func(h *host) bool {
-		since := p.holders[signer][h]
-		return h != voter && !h.dishonest && (since.IsZero() || !h.sound(since, time.Now()) || since.After(voter.rolledBack))
-	})
-}
-
-// viewLag is the most by which the final block of a peer without faults trails the newest block.
-func (w *world) viewLag() time.Duration {
-	return time.Duration(w.finalityLag+1)*w.blockTime + 2*time.Second
-}
-
-// timelessFault returns a rule that forbids a vote at every block that has been final so far, or "".
-func (w *world) timelessFault(p *payment) string {
-	c, final := p.epoch.committee, w.finalTime()
-	fees := c.Fees()
-	switch {
-	case c.Start() > final:
-		return "its committee has not started"
-	case p.ValidBefore > p.epoch.end:
-		return "it outlives its epoch"
-	case p.ValidBefore > final+w.maxLife:
-		return "it is valid for longer than max_life"
-	case p.Restart > final:
-		return "its restart is in the future"
-	case p.Fee.Lt(&fees.Base):
-		return "its fee is too low"
-	case w.inVault() && p.Recipient == w.vault():
-		return "it pays the vault"
-	case w.inVault() && p.epoch != w.epochs[0] && !w.isAppointed(c.ID()):
-		return "the vault has not appointed its committee"
-	}
-	for _, id := range p.Parents {
-		if parent := w.payments.byID[id]; parent == nil || parent.Recipient != p.Sender || parent.Payout {
-			return "its parent " + short(id) + " does not pay its sender"
-		}
-	}
-	return ""
-}
-
-func (w *world) isAppointed(committee common.Hash) bool {
-	height, found := w.chain.appointed[committee]
-	return found && height <= w.finalHeight()
-}
-
-// currentFault returns a rule that forbids a vote at every block that has been the newest since a time, or "".
-func (w *world) currentFault(p *payment, voter *host, since time.Time) string {
-	now := time.Now()
-	forbidden := []state{{p.Sender, frozen}, {addressOf(voter.account), penniless}}
-	if w.inVault() {
-		forbidden = append(forbidden, state{p.Sender, exiting}, state{w.vault(), frozen}, state{w.vault(), unbacked})
-	} else {
-		forbidden = append(forbidden, state{p.Recipient, frozen}, state{p.Recipient, refuses})
-	}
-	for _, s := range forbidden {
-		if w.chain.periods(s.account, s.name).cover(since, now) {
-			return w.nameOf(s.account) + " " + s.name
-		}
-	}
-	least := w.minSettle
-	if p.ValidBefore == p.epoch.end {
-		least = w.seconds(4) + 3
-	}
-	switch used := w.chain.lanes[p.Sender]; {
-	case p.Seq < uint64(len(used)) && used[p.Seq].at.Before(since):
-		return "its slot is used"
-	case p.ValidBefore < uint64(since.Unix())+least:
-		return "less than min_settle remains"
-	}
-	return ""
-}
 
 // checkCertified checks the invariants I1 to I3 for a payment that has become certified.
 func (w *world) checkCertified(p *payment) {
@@ -156,6 +63,23 @@ func (w *world) mayBeVoid(p *payment) bool {
 		return touched(a.Sender, frozen) || touched(a.Recipient, frozen) || touched(a.Recipient, refuses) || touched(a.Sender, strayed) ||
 			a.submitted && w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender)
 	})
+}
+
+// checkDurable checks that something which a host could not have written before a time is on its disk by now.
+func (w *world) checkDurable(h *host, written time.Time, what string) {
+	if latency := h.disk.latencySince(written); time.Since(written) < latency {
+		w.failLocked(checkDurable, "%s has sent %s after %s, but a sync takes %s", h.name, what, time.Since(written), latency)
+	}
+}
+
+// checkCommittees checks that a peer knows only committees that the operators have chosen.
+func (w *world) checkCommittees(h *host, committees []*fastpay.Committee) {
+	for _, c := range committees[1:] {
+		i := slices.IndexFunc(w.epochs, func(e *epoch) bool { return e.committee.ID() == c.ID() })
+		if i < 0 || !w.epochs[i].chosen || c.Start() > w.finalTime() {
+			w.failLocked(checkValid, "%s has joined a committee of epoch %d that is not chosen or has not started", h.name, c.Epoch())
+		}
+	}
 }
 
 // checkQC checks I6 for a QC that a peer holds.
@@ -206,8 +130,7 @@ func (w *world) checkConvictions(at *host, evidence []*fastpay.Evidence) {
 	}
 }
 
-// checkConservation compares the balances that follow from the logs with the chain's state, and checks that every
-// payment has moved what its payer signed.
+// checkConservation compares the balances that follow from the logs with the chain's state.
 func (w *world) checkConservation() {
 	w.locked(func() {
 		for account, name := range w.names {
@@ -223,11 +146,6 @@ func (w *world) checkConservation() {
 		}
 		if held := w.chain.outside[holding{testnet.Asset, w.vault()}]; w.inVault() && held != w.owed() {
 			w.failLocked(checkConserved, "the vault holds %s and owes %s", money(held), money(w.owed()))
-		}
-		for id, m := range w.chain.executed {
-			if p := w.payments.byID[id]; p != nil && (p.Sender != m.from || p.Recipient != m.to || p.Amount.Uint64() != m.amount) {
-				w.failLocked(checkConserved, "%s has moved %s from %s to %s", w.describe(p), money(m.amount), w.nameOf(m.from), w.nameOf(m.to))
-			}
 		}
 	})
 }

@@ -2,22 +2,17 @@ package simulator
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
 const (
 	checkAccepted  = "accepted means settled"
 	checkCertified = "certified means settled"
-	checkLiveness  = "payments resume after faults"
 )
 
 // checkSettlement checks I11 for every payment that the chain has not executed.
@@ -44,10 +39,7 @@ func (w *world) checkSettlement() {
 // lastChance returns the latest time at which a node takes a payment and everything that it needed at a given time.
 func (w *world) lastChance(p *payment, at time.Time) time.Time {
 	deadline := min(p.ValidBefore, p.epoch.end)
-	unused := func(a *payment) bool {
-		return a.Seq >= w.chain.nonce(a.Sender) || w.chain.lanes[a.Sender][a.Seq].at.After(at)
-	}
-	for _, a := range w.ancestors(p, unused) {
+	for _, a := range w.ancestors(p, w.pendingAt(at)) {
 		if w.chain.executed[a.id] == nil && timeOf(a.ValidBefore).After(at) {
 			deadline = min(deadline, a.ValidBefore)
 		}
@@ -115,65 +107,6 @@ func (w *world) responsibleForCertified(p *payment) string {
 		return ""
 	}
 	return "the honest validators"
-}
-
-// checkLiveness has some wallets pay after the faults have ended. Each one with money must get a QC. A lane can be
-// blocked for max_life by a payment from the time of the faults.
-func (w *world) checkLiveness() {
-	var probes sync.WaitGroup
-	wallets := w.honest(p2p.RoleClient)
-	for _, h := range wallets[:min(4, len(wallets))] {
-		probes.Go(func() {
-			var id fastpay.ID
-			w.eventually(checkLiveness, time.Duration(w.maxLife)*time.Second+30*time.Second+w.blocks(10), func() (problem string) {
-				w.use(h, func(ctx context.Context, p *testnet.Peer) { problem = w.probe(ctx, h, p.Client, &id) })
-				return problem
-			})
-		})
-	}
-	probes.Wait()
-}
-
-// probe returns why a wallet has no QC for the payment id yet. It makes a new payment if there is none or it has failed.
-func (w *world) probe(ctx context.Context, h *host, c *client.Client, id *fastpay.ID) string {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	var excused bool
-	if w.locked(func() { excused = w.cannotPay(h) }); excused {
-		return ""
-	}
-	var err error
-	if *id == (fastpay.ID{}) {
-		*id, err = c.Pay(ctx, orderOf(addressOf(w.bystanders[1]), 1))
-	}
-	if errors.Is(err, client.ErrRival) && !h.rolledBack.IsZero() {
-		w.must(c.Resume(h.wallet.address)) // the other wallet is this one before the backup was restored
-	}
-	if err != nil {
-		return fmt.Sprintf("%s cannot pay: %v", h.name, err)
-	}
-	stage, err := c.Wait(ctx, *id, fastpay.StageCertified)
-	if err == nil && !stage.BadEnd() {
-		return ""
-	}
-	problem := fmt.Sprintf("payment %s of %s is %s", short(*id), h.name, stage)
-	if stage.BadEnd() {
-		*id = fastpay.ID{}
-	}
-	return problem
-}
-
-// cannotPay reports whether a wallet has a documented reason not to get a QC. mu must be held.
-func (w *world) cannotPay(h *host) bool {
-	account, now := h.wallet.address, time.Now()
-	funds := w.balance(account)
-	for _, p := range w.payments.bySender[account] {
-		if w.isPending(p) && p.Recipient != addressOf(w.bystanders[1]) {
-			funds -= p.debit()
-		}
-	}
-	return funds < 10*cent || w.chain.periods(account, exiting).cover(now, now) ||
-		uint64(len(w.payments.bySender[account])) >= w.perPayer
 }
 
 // awaitOutcomes waits until no certified or honest payment can be executed any more, and that is final.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/allegro-p2p/allegro/aggregator"
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -163,13 +162,13 @@ func (w *world) config() testnet.Config {
 	}
 	cfg.EditValidator = func(name string, c *validator.Config) {
 		h := w.host(name)
-		c.Signer, c.Settlement.Sponsor, h.boot().store = validator.NewKeySigner(h.boot().voteKey), h.account, c.Store
+		c.Signer = witnessedSigner{validator.NewKeySigner(h.boot().voteKey), w, h}
+		c.Settlement.Sponsor, h.boot().store = h.account, c.Store
 	}
 	cfg.EditClient = func(name string, c *client.Config) {
 		h := w.host(name)
 		c.Policy, c.Deliverer, h.boot().store = policies[h.wallet.policy], w.newReceiver(h), c.Store
 	}
-	cfg.EditAggregator = func(name string, c *aggregator.Config) { w.host(name).boot().store = c.Store }
 	return cfg
 }
 

@@ -159,6 +159,11 @@ func (w *world) highestFee() uint64 {
 	return fee.Uint64()
 }
 
+func (w *world) baseFee() uint64 {
+	fees := w.rules.Committees()[0].Fees()
+	return fees.Base.Uint64()
+}
+
 // payMany makes many small payments without waiting for them.
 func payMany(w *world, ctx context.Context, h *host, c *client.Client, d dice) error {
 	for range pick(d, 5, 12, 40) {

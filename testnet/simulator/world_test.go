@@ -98,8 +98,8 @@ func (w *world) play() {
 	active.Wait()
 	w.log("all faults are over")
 	for _, step := range []func(){
-		w.refillSponsors, w.checkLiveness, w.awaitOutcomes, w.checkSettlement, w.checkBooks, w.checkMessages, w.checkStages,
-		w.checkConservation, w.checkRecovery,
+		w.refillSponsors, w.checkLiveness, w.awaitOutcomes, w.checkSettlement, w.checkPromptness, w.checkBooks,
+		w.checkMessages, w.checkStages, w.checkConservation, w.checkRecovery,
 	} {
 		if w.ctx.Err() == nil {
 			step()

@@ -1,0 +1,153 @@
+package simulator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rlp"
+)
+
+const checkValid = "peers hold only valid messages"
+
+// forger sends messages that can never be valid: malformed payments, QCs without a quorum's votes, and evidence against
+// honest peers.
+func forger(w *world, e event, d dice) {
+	s := w.newStranger(fmt.Sprintf("forger-%d", e.number))
+	if s == nil {
+		return
+	}
+	defer s.close()
+	for i := 0; i < 24 && w.sleep(between(d, 0, time.Second)); i++ {
+		to := pick(d, w.honest(p2p.RoleValidator)...)
+		switch i % 3 {
+		case 0:
+			s.sendMalformed(d, to)
+		case 1:
+			s.sendFalseQC(d, to)
+		default:
+			s.slander(d)
+		}
+	}
+}
+
+// sendMalformed sends a payment that breaks a rule of section 1.
+func (s *stranger) sendMalformed(d dice, to *host) {
+	w, key := s.world, pick(d, s.world.accomplices...)
+	env, victim := w.invent(d, key, 0), w.host(w.wallets[0].name).wallet.address
+	env.Amount.SetOne()
+	pick(d,
+		func() { env.ChainID++ },
+		func() { env.Asset[19]++ },
+		func() { env.MaxFee.AddUint64(&env.MaxFee, 1) },
+		func() { env.Amount.Clear() },
+		func() { env.Recipient = pick(d, common.Address{}, testnet.Asset) },
+		func() { env.Sender = victim },
+		func() { key, env.Sender = to.account, addressOf(to.account) }, // a dishonest operator pays from the sponsor
+	)()
+	var (
+		c  *fastpay.Committee
+		id fastpay.ID
+	)
+	w.locked(func() {
+		if c = w.epochOf(env.CommitteeID).committee; env.Sender != addressOf(to.account) || slices.Contains(w.epochs[0].members, to) {
+			id = c.TxID(&env)
+			w.payments.malformed[id] = true
+		}
+	})
+	hash := id
+	if !w.inVault() {
+		hash = env.Transaction(c).SignHash()
+	}
+	signature, err := tx76.SignSecp256k1(hash, key)
+	if id != (fastpay.ID{}) && w.must(err) {
+		s.submit(to, &wirePayment{Tx: w.encode(&env, signature)})
+	}
+}
+
+// sendFalseQC attaches a QC to a new payment. Its votes are too few, repeated, or for another payment.
+func (s *stranger) sendFalseQC(d dice, to *host) {
+	w, key := s.world, pick(d, s.world.accomplices...)
+	env := w.invent(d, key, 0)
+	env.Amount.SetUint64(1_000 * dollar)
+	unfunded := w.sign(key, env)
+	var (
+		subject *payment
+		votes   []rlp.RawValue
+	)
+	w.locked(func() {
+		subject = pick(d, w.payments.all[max(0, len(w.payments.all)-5):]...)
+		from := subject.certificates()
+		switch {
+		case len(from) == 0 || unfunded == nil:
+			return
+		case subject.qc() != nil:
+			subject = unfunded
+		case d.chance(50):
+			from = slices.Repeat(from[:1], subject.epoch.committee.Len())
+		}
+		for _, vote := range from {
+			votes = append(votes, vote.Encode())
+		}
+	})
+	if len(votes) > 0 {
+		qc := w.encode(subject.CommitteeID, rlp.RawValue(subject.tx.Encode()), votes)
+		s.submit(to, &wirePayment{unfunded.tx.Encode(), []rlp.RawValue{qc}})
+	}
+}
+
+// slander publishes two payments of one account, or any two votes for them, as evidence. It prefers those of one slot.
+func (s *stranger) slander(d dice) {
+	w := s.world
+	var (
+		a, b   *payment
+		voteA  []byte
+		voteB  []byte
+		active common.Hash
+	)
+	w.locked(func() {
+		if active = w.activeEpoch().committee.ID(); len(w.payments.all) == 0 {
+			return
+		}
+		a = pick(d, w.payments.all...)
+		others := w.payments.bySender[a.Sender]
+		if rivals := slices.DeleteFunc(slices.Clone(others), func(p *payment) bool { return p.Seq != a.Seq || p == a }); len(rivals) > 0 {
+			others = rivals
+		}
+		b = pick(d, others...)
+		signer := d.IntN(a.epoch.committee.Len())
+		voteA, voteB = a.batchOf(signer), pick(d, b.batchOf(signer), b.batchOf(d.IntN(a.epoch.committee.Len())), a.batchOf(signer))
+	})
+	switch {
+	case a == nil:
+	case voteA != nil && voteB != nil:
+		s.publish(active, "evidence", []any{uint(1), []rlp.RawValue{a.tx.Encode(), voteA}, []rlp.RawValue{b.tx.Encode(), voteB}})
+	default:
+		s.publish(active, "evidence", []any{uint(0), rlp.RawValue(a.tx.Encode()), rlp.RawValue(b.tx.Encode())})
+	}
+}
+
+// batchOf returns the CertBatch of a validator's vote, or nil unless the validator has voted for this payment alone.
+func (p *payment) batchOf(signer int) []byte {
+	if p.votes[signer] == nil {
+		return nil
+	}
+	_, _, _, signature := p.votes[signer].Proof()
+	batch, err := fastpay.NewBatch(p.epoch.committee, signer, []fastpay.ID{p.id}, signature[:])
+	if err != nil {
+		return nil
+	}
+	return batch.Encode()
+}
+
+// encode returns an RLP list.
+func (w *world) encode(items ...any) []byte {
+	data, err := rlp.EncodeToBytes(items)
+	w.must(err)
+	return data
+}

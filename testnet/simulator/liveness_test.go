@@ -1,0 +1,157 @@
+package simulator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/testnet"
+)
+
+const (
+	checkLiveness = "payments resume after faults"
+	checkPrompt   = "payments are certified and settled promptly"
+)
+
+// checkLiveness has some wallets pay after the faults have ended. Each one with money must get a QC. A lane can be
+// blocked for max_life by a payment from the time of the faults.
+func (w *world) checkLiveness() {
+	var probes sync.WaitGroup
+	wallets := w.honest(p2p.RoleClient)
+	for _, h := range wallets[:min(4, len(wallets))] {
+		probes.Go(func() {
+			var id fastpay.ID
+			w.eventually(checkLiveness, time.Duration(w.maxLife)*time.Second+30*time.Second+w.blocks(10), func() (problem string) {
+				w.use(h, func(ctx context.Context, p *testnet.Peer) { problem = w.probe(ctx, h, p.Client, &id) })
+				return problem
+			})
+		})
+	}
+	probes.Wait()
+}
+
+// probe returns why a wallet has no QC for the payment id yet. It makes a new payment if there is none or it has failed.
+func (w *world) probe(ctx context.Context, h *host, c *client.Client, id *fastpay.ID) string {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	var excused bool
+	if w.locked(func() { excused = w.cannotPay(h) }); excused {
+		return ""
+	}
+	var err error
+	if *id == (fastpay.ID{}) {
+		*id, err = c.Pay(ctx, orderOf(addressOf(w.bystanders[1]), 1))
+	}
+	if errors.Is(err, client.ErrRival) && !h.rolledBack.IsZero() {
+		w.must(c.Resume(h.wallet.address)) // the other wallet is this one before the backup was restored
+	}
+	if err != nil {
+		return fmt.Sprintf("%s cannot pay: %v", h.name, err)
+	}
+	stage, err := c.Wait(ctx, *id, fastpay.StageCertified)
+	if err == nil && !stage.BadEnd() {
+		return ""
+	}
+	problem := fmt.Sprintf("payment %s of %s is %s", short(*id), h.name, stage)
+	if stage.BadEnd() {
+		*id = fastpay.ID{}
+	}
+	return problem
+}
+
+// cannotPay reports whether a wallet has a documented reason not to get a QC. mu must be held.
+func (w *world) cannotPay(h *host) bool {
+	account, now := h.wallet.address, time.Now()
+	funds := w.balance(account)
+	for _, p := range w.payments.bySender[account] {
+		if w.isPending(p) && p.Recipient != addressOf(w.bystanders[1]) {
+			funds -= p.debit()
+		}
+	}
+	return funds < 10*cent || w.chain.periods(account, exiting).cover(now, now) ||
+		uint64(len(w.payments.bySender[account])) >= w.perPayer
+}
+
+// checkPromptness checks the speed of payments at times when nothing prevented it.
+func (w *world) checkPromptness() {
+	w.locked(func() {
+		for _, p := range w.payments.all {
+			if w.sponsorBalance != ample || p.forged || w.mayBeVoid(p) {
+				continue
+			}
+			if problem := cmp.Or(w.slowCertification(p), w.slowSettlement(p)); problem != "" {
+				w.failLocked(checkPrompt, "%s %s", w.describe(p), problem)
+			}
+		}
+	})
+}
+
+// slowCertification describes how an honest payment on a calm network has failed to get its QC, or returns "".
+func (w *world) slowCertification(p *payment) string {
+	payer, from, due := w.hosts[w.names[p.Sender]], p.seen.Add(-w.viewLag()), p.seen.Add(10*time.Second+w.blocks(3))
+	switch {
+	case payer == nil || !payer.rolledBack.IsZero() || !w.calm(from, due) || due.After(time.Now()):
+	case w.perPayer != noPayerLimit || len(w.epochs) > 1 || !w.fifo && !w.inVault() && len(w.ancestors(p, w.pendingAt(from))) > 1:
+	case slices.ContainsFunc(slices.Collect(maps.Values(w.chain.states)), func(s *spans) bool { return s.touch(from, due) }):
+	case slices.ContainsFunc(w.ancestors(p, w.pendingAt(from))[1:], func(a *payment) bool { return a.seen.Before(from) && !w.calm(a.seen, from) }):
+	case p.rejected:
+		return "was REJECTED on a calm network"
+	case w.chain.executed[p.id] == nil && p.proved[payer].IsZero(), p.proved[payer].After(due):
+		return "had no QC after " + due.Sub(p.seen).String() + " on a calm network"
+	}
+	return ""
+}
+
+// pendingAt returns a function that reports whether a payment's slot was unused at a time.
+func (w *world) pendingAt(t time.Time) func(*payment) bool {
+	return func(p *payment) bool {
+		return p.Seq >= w.chain.nonce(p.Sender) || w.chain.lanes[p.Sender][p.Seq].at.After(t)
+	}
+}
+
+// slowSettlement describes how validators without faults have delayed a payment that waited for nothing else, or returns
+// "". Each other validator may waste a turn.
+func (w *world) slowSettlement(p *payment) string {
+	m := w.chain.executed[p.id]
+	if m == nil {
+		return ""
+	}
+	executed := w.chain.lanes[p.Sender][p.Seq].at
+	var (
+		ready  time.Time
+		faulty uint64
+	)
+	for _, a := range w.ancestors(p, func(*payment) bool { return true })[1:] {
+		if w.chain.executed[a.id] == nil {
+			return ""
+		}
+		ready = latest(ready, w.chain.lanes[a.Sender][a.Seq].at)
+	}
+	for _, h := range p.epoch.members {
+		if !h.sound(p.seen, executed) || p.proved[h].IsZero() || !h.rolledBack.IsZero() {
+			faulty++
+		} else {
+			ready = latest(ready, p.proved[h])
+		}
+	}
+	bound := w.blocks(3*faulty+3) + 3*time.Second
+	if int(faulty) == len(p.epoch.members) || w.contested.touch(p.seen, executed) || executed.Sub(ready) <= bound {
+		return ""
+	}
+	return fmt.Sprintf("was executed %s after it was ready, with %d faulty validators", executed.Sub(ready), faulty)
+}
+
+func latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
