@@ -77,7 +77,7 @@ func (t *tool) check(ctx context.Context, name, tmp string) result {
 
 var (
 	panicLine   = regexp.MustCompile(`(?m)^panic: .*`)
-	testTimeout = regexp.MustCompile(`(?m)^panic: test timed out`)
+	testTimeout = regexp.MustCompile(`(?m)^panic: (test timed out|virtual time has stopped)`)
 	noTests     = regexp.MustCompile(`(?m)^testing: warning: no tests to run`)
 	// The search prints the failed test, the violation, the steps that lead to it, and the universe.
 	searchFailure    = regexp.MustCompile(`--- FAIL: (\S+) .*\n +\w+\.go:\d+: (.*)\n(?: +\d+\. .*\n)* +balances of `)

@@ -62,6 +62,14 @@ func (w *world) recordSighting(h *host, s sighting) {
 		w.failLocked(checkValid, "%s holds the malformed payment %s", h.name, short(s.tx.ID()))
 		return
 	}
+	id, payer := s.tx.ID(), w.hosts[w.names[s.tx.Sender()]]
+	if payer == h && len(s.votes) == 0 && w.payments.byID[id] == nil {
+		if w.payments.drafts[id].IsZero() {
+			w.payments.drafts[id] = time.Now()
+			w.logLocked("%s signs %s", h.name, short(id))
+		}
+		return
+	}
 	p := w.record(s.tx, s.committee)
 	for _, vote := range s.votes {
 		w.recordVote(p, vote, h)
@@ -72,7 +80,7 @@ func (w *world) recordSighting(h *host, s sighting) {
 	}
 	p.ended[h] = s.stage.BadEnd()
 	w.checkStage(h, p, s.stage)
-	switch payer := w.hosts[w.names[p.Sender]]; {
+	switch {
 	case payer == h:
 		p.rejected = p.rejected || s.stage == fastpay.StageRejected
 	case payer != nil:

@@ -16,9 +16,12 @@ import (
 // payments is the reference for what has been signed: every payment and vote that any honest peer or dishonest
 // participant has held.
 type payments struct {
-	byID      map[fastpay.ID]*payment
-	all       []*payment // in order of appearance
-	bySender  map[common.Address][]*payment
+	byID     map[fastpay.ID]*payment
+	all      []*payment // in order of appearance
+	bySender map[common.Address][]*payment
+	// drafts holds the time at which each honest payment was signed. Dishonest participants must not learn of it before
+	// it is sent, so it is recorded only then.
+	drafts    map[fastpay.ID]time.Time
 	malformed map[fastpay.ID]bool // ids that no peer may hold
 	roots     map[signedRoot]bool // that honest validators have signed
 	accepted  wake.Broadcast      // a payee has accepted a payment at CERTIFIED
@@ -50,7 +53,7 @@ type payment struct {
 func newPayments() payments {
 	return payments{
 		byID: make(map[fastpay.ID]*payment), bySender: make(map[common.Address][]*payment),
-		malformed: make(map[fastpay.ID]bool), roots: make(map[signedRoot]bool),
+		drafts: make(map[fastpay.ID]time.Time), malformed: make(map[fastpay.ID]bool), roots: make(map[signedRoot]bool),
 	}
 }
 
@@ -82,10 +85,13 @@ func (w *world) record(tx *fastpay.Tx, c *fastpay.Committee) *payment {
 		votes: make(map[int]*fastpay.Certificate), holders: make(map[int]map[*host]time.Time), proved: make(map[*host]time.Time),
 		ended: make(map[*host]bool),
 	}
+	if signed := w.payments.drafts[p.id]; !signed.IsZero() {
+		p.seen = signed
+	}
 	w.payments.byID[p.id], w.payments.all = p, append(w.payments.all, p)
 	w.payments.bySender[p.Sender] = append(w.payments.bySender[p.Sender], p)
-	w.result.counts["payments signed"]++
-	w.logLocked("signed: %s", w.describe(p))
+	w.result.counts["payments sent"]++
+	w.logLocked("sent: %s", w.describe(p))
 	w.news.Notify()
 	return p
 }
