@@ -9,6 +9,8 @@ var settlement = []mutant{
 	behavior("budget", "4.7: no vote beyond the hourly budget", admission.never("admit", "left < r.exposure")),
 	behavior("backlog", "4.7: no vote for a payment that the backlog would let expire",
 		admission.never("admit", "!load.admits(life, a.s.cfg.urgency())")),
+	behavior("credit-levels", "4.7: no vote for more levels of credits than turns remain",
+		admission.never("admit", "wait > 0")),
 	behavior("payer-limit", "4.7: no vote beyond the payer's hourly limit",
 		admission.skip("admit", "if !a.payers.allow(")),
 	behavior("voided-payments", "4.7: validators do not pay for payments that their payer has voided",
@@ -41,6 +43,8 @@ var settlement = []mutant{
 		boardClosure.never("citation", "q.committee.id != rec.committee.id")),
 	decision("closure-unknown", "4.7: an unknown parent holds up no payment that the balance covers",
 		boardClosure.never("resolve", "c.gaps")),
+	decision("closure-successor", "4.7: a balance that covers a payment does not vouch for its successor",
+		boardClosure.never("add", "c.board.records[below].funded")),
 	behavior("full-slot", "4.7: a full slot takes the predecessor of a certified payment",
 		file("fastpay/board.go").always("addTx", "!inherits")),
 
