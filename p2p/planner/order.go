@@ -221,7 +221,13 @@ func (t *Turn) expiry(plan fastpay.Plan, now uint64) (uint64, error) {
 			"payments resume when its operators have chosen one (allegro committee propose)",
 			fastpay.TemporaryUnavailable, fastpay.ChainTime("end", end), fastpay.ChainTime("now", now))
 	}
-	expiry := min(now+lifetime(rules), end, t.planner.snap.Block().Time+rules.MaxLife()-clockSlack)
+	final := t.planner.snap.Block().Time
+	longest := final + rules.MaxLife() - clockSlack
+	if longest < least {
+		return 0, fastpay.Errorf("%w: the finalized block is %d s old, so a payment requires a max_life_seconds of %d, but the network's is %d",
+			fastpay.TemporaryUnavailable, now-final, least+clockSlack-final, rules.MaxLife())
+	}
+	expiry := min(now+lifetime(rules), end, longest)
 	if plan.Expiry > 0 {
 		expiry = min(expiry, plan.Expiry)
 	}

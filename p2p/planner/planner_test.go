@@ -253,6 +253,18 @@ func TestMembersTimeIsBounded(t *testing.T) {
 	}
 }
 
+func TestExpiryNamesAMaxLifeThatIsTooShort(t *testing.T) {
+	turn := newWorld(t).pinAndTake(t, 1, 1_000)
+	defer turn.Release()
+	rules := turn.planner.cfg.Rules
+	last := 1_000 + rules.MaxLife() - rules.MinSettle() - 2*clockSlack
+	_, err := turn.expiry(fastpay.Plan{}, last)
+	require.NoError(t, err)
+	_, err = turn.expiry(fastpay.Plan{}, last+1)
+	require.ErrorIs(t, err, fastpay.TemporaryUnavailable)
+	require.ErrorContains(t, err, fmt.Sprintf("requires a max_life_seconds of %d,", rules.MaxLife()+1))
+}
+
 // The expiry is the default lifetime, shortened by cited credits and the committee's end, and never too short to
 // settle.
 func TestExpiryKeepsToEveryLimit(t *testing.T) {

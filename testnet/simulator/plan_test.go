@@ -111,7 +111,7 @@ func newPlan(seed uint64) plan {
 	blocks := p.seconds(3 + p.finalityLag)
 	p.minSettle = max(blocks, p.seconds(4)) + 3 + pick[uint64](d, 0, 0, 3, 10)
 	p.defaultLife = p.minSettle + pick[uint64](d, 12, 20, 20, 35, 80)
-	p.maxLife = p.defaultLife + between[uint64](d, 5, 15)
+	p.maxLife = max(p.defaultLife+between[uint64](d, 5, 15), p.minSettle+10+p.seconds(p.finalityLag+1)) // section 8
 	p.fees, p.gasInAsset = p.vaultVersion != vault.V1 && d.chance(50), d.chance(30)
 	p.sponsorBalance = pick[uint64](d, ample, ample, ample, ample, dollar, 20*cent)
 	p.perPayer = noPayerLimit

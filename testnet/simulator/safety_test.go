@@ -67,7 +67,7 @@ func (w *world) mayBeVoid(p *payment) bool {
 
 // checkDurable checks that something which a host could not have written before a time is on its disk by now.
 func (w *world) checkDurable(h *host, written time.Time, what string) {
-	if latency := h.disk.latencySince(written); time.Since(written) < latency {
+	if latency := h.disk.latencySince(written); latency > 0 && time.Since(written) < latency {
 		w.failLocked(checkDurable, "%s has sent %s after %s, but a sync takes %s", h.name, what, time.Since(written), latency)
 	}
 }
