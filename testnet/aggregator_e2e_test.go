@@ -5,8 +5,12 @@ package testnet_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/peer"
+	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/stretchr/testify/require"
 )
 
@@ -38,5 +42,31 @@ func TestAggregatorCatchesUpFromSeveralValidators(t *testing.T) {
 			heads = len(b.Heads(v.Committee().ID()))
 			return heads >= 3
 		})
+	})
+}
+
+// An aggregator's timestamps stay ahead after a run with a wrong clock. It does not blame the corrected clock for that.
+func TestAggregatorAfterAWrongClock(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		skew := 2 * time.Hour
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
+			cfg.EditPeer = func(name string, c *peer.Config) {
+				if ahead := skew; name == "olivia" {
+					c.Now = func() time.Time { return time.Now().Add(ahead) }
+				}
+			}
+		})
+		defer v.close(t)
+		pay(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
+		waitBlocks(t, ctx, v.Peer("olivia"), 3)
+		require.Equal(t, health.Down, conditionOf(t, v.Peer("olivia"), "clock").Severity)
+
+		skew = 0
+		v.restart(t, "olivia", v.crash(t, "olivia"))
+		waitBlocks(t, ctx, v.Peer("olivia"), 6)
+		clock := conditionOf(t, v.Peer("olivia"), "clock")
+		require.Equal(t, health.Degraded, clock.Severity)
+		require.Contains(t, clock.Text, "an earlier run had a wrong clock")
 	})
 }

@@ -121,7 +121,15 @@ func (w *monitor) clock(was health.Severity) health.Finding {
 	if !seen || first {
 		return health.Good("no new block has arrived yet to compare the clock with")
 	}
-	return health.Clock(blockOf(newest.Block), newest.Seen, w.blockTime(), was)
+	found := health.Clock(blockOf(newest.Block), newest.Seen, w.blockTime(), was)
+	if found.Severity == health.OK {
+		return found
+	}
+	if machine := health.Clock(blockOf(newest.Block), newest.Seen.Add(-w.lead), w.blockTime(), was); machine.Severity != health.OK {
+		return machine
+	}
+	return health.Bad(health.Degraded, "stop the peer for that long, or start it with an empty data directory",
+		"this machine's clock is right, but the peer's timestamps are %s ahead, because they never go back and an earlier run had a wrong clock", w.lead.Round(time.Second))
 }
 
 func (w *monitor) blockInterval(was health.Severity) health.Finding {

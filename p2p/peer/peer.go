@@ -78,6 +78,8 @@ type Peer struct {
 	Health *health.Registry
 
 	role Role // nil before Run
+	// lead is how far Config.Clock is ahead of the machine's clock.
+	lead time.Duration
 }
 
 // walletOutcomes is the size of a wallet's cache of outcomes. A wallet needs only the last outcome of its own lanes and
@@ -106,9 +108,11 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 		return nil, err
 	}
 	if p.Clock != nil {
-		if p.Now, err = p.Clock(p.Store, p.Now); err != nil {
+		machine := p.Now
+		if p.Now, err = p.Clock(p.Store, machine); err != nil {
 			return nil, err
 		}
+		p.lead = p.Now().Sub(machine())
 	}
 	options := tempo.Options{Now: p.Now, Registerer: p.Registerer, Outcomes: outcomes{p.Store}, Vault: common.Address(p.File.Chain.Vault)}
 	if p.Node.Role == p2p.RoleClient {

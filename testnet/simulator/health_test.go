@@ -94,6 +94,9 @@ func (w *world) lastingProblems(h *host) (conditions []string) {
 	if h.role == p2p.RoleValidator && !h.rolledBack.IsZero() {
 		conditions = append(conditions, "signing")
 	}
+	if h.role == p2p.RoleAggregator && slices.ContainsFunc(h.boots, func(b *boot) bool { return b.skew > 0 }) {
+		conditions = append(conditions, "clock") // its timestamps never go back
+	}
 	if h.wallet != nil && !h.rolledBack.IsZero() {
 		conditions = append(conditions, "account")
 	}
