@@ -58,5 +58,5 @@ func (w *world) void(d dice, key *ecdsa.PrivateKey, p *payment) {
 	if d.chance(60) {
 		tx.NonceKey, tx.Nonce = p.Lane().NonceKey(p.epoch.committee), p.Seq
 	}
-	w.log("%s competes with %s: %s", w.names[p.Sender], short(p.id), errorText(w.send(tx, key)))
+	w.log("the payer competes with %s: %s", short(p.id), errorText(w.send(tx, key)))
 }
