@@ -143,9 +143,16 @@ func (w *world) serve(d *Daemon) (client *api.Client, stop func()) {
 	}
 }
 
+// roomyDisk reports ample free space, so that a peer's health does not depend on the machine that runs the tests.
+type roomyDisk struct{ vfs.FS }
+
+func (roomyDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: 1 << 40, TotalBytes: 1 << 40}, nil
+}
+
 func (w *world) options(now func() time.Time) Options {
 	return Options{
-		Version: "test", Command: "allegro test", Now: now, FS: vfs.Default,
+		Version: "test", Command: "allegro test", Now: now, FS: roomyDisk{vfs.Default},
 		Password: func(common.Address) (string, error) { return "secret", nil },
 	}
 }
