@@ -33,7 +33,7 @@ var ExitMeanings = []struct {
 	{ExitInternal, "internal error or system failure"},
 	{ExitUsage, "invalid flags, configuration or input; nothing was done"},
 	{ExitVerify, "a QC, signature or password failed verification"},
-	{ExitDeadline, "timeout: no quorum yet, or the payment is EXPIRED; demo: a block arrived before the QCs"},
+	{ExitDeadline, "timeout: no quorum yet, the payment is EXPIRED, or the books are not up to date; demo: a block arrived before the QCs"},
 	{ExitRejected, "the validators or the wallet refused the payment, or it is REJECTED or FAILED"},
 	{ExitUnreachable, "no peer responded"},
 	{ExitConflict, "the payment is CONFLICTED: another transaction took its slot or its funds"},
