@@ -23,6 +23,7 @@ var noExample = map[string]string{
 	"tempo/conformance":                 "it contains only tests",
 	"tempo/anvil/onchain":               "it contains only tests",
 	"testnet/search":                    "it contains only tests",
+	"testnet/simulator":                 "it contains only tests",
 	"testnet/processes":                 "it requires a built allegro program; allegro testnet shows its use",
 }
 

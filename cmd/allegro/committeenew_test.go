@@ -22,7 +22,7 @@ func TestParseTime(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"tomorrow": "use a date such as 2027-01-31T12:00:00Z", "1969-01-01T00:00:00Z": "use a date",
-		"now+9w": "use now+DURATION", "now9h": "use now+DURATION", "now-9h": "use now+DURATION",
+		"now+9x": "use now+DURATION", "now9h": "use now+DURATION", "now-9h": "use now+DURATION",
 	} {
 		_, err := committee.ParseTime(text, now)
 		require.ErrorContains(t, err, strconv.Quote(text)+" is not a time: "+want)
