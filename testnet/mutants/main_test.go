@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +12,7 @@ import (
 )
 
 func TestPlan(t *testing.T) {
-	search, simulator := newSearch(0), newSimulator(1, 0)
+	search, simulator := newSearch(0), newSimulator(0, 1, 0)
 	for _, tt := range []struct {
 		name, only string
 		tools      []*tool
@@ -24,45 +26,72 @@ func TestPlan(t *testing.T) {
 		{name: "funds", only: "fuzzer", err: "unknown tool"},
 		{name: "fund", err: "unknown mutant"},
 	} {
-		jobs, err := plan([]string{tt.name}, tt.only, search, simulator)
+		mutants, jobs, err := plan([]string{tt.name}, tt.only, search, simulator)
 		if tt.err != "" {
 			require.ErrorContains(t, err, tt.err)
 			continue
 		}
-		require.NoError(t, err)
-		require.Len(t, jobs, 1)
-		require.Equal(t, tt.name, jobs[0].name)
-		require.True(t, slices.Equal(tt.tools, jobs[0].tools), "tools of %+v", tt)
+		require.Len(t, mutants, 1)
+		require.True(t, slices.EqualFunc(jobs, tt.tools, func(j job, want *tool) bool {
+			return j.tool == want && slices.Equal(j.mutants, []string{tt.name})
+		}), "jobs of %+v", tt)
 	}
 }
 
-// script returns a tool that runs a shell script.
-func script(text string, timeout time.Duration) *tool {
-	runs := [][]string{{"-c", text}}
-	return &tool{name: "script", binary: "sh", runs: runs, timeout: timeout, violation: simulatorViolation}
+// script returns a job for mutants whose trials are shell scripts. In them, "on NAME" applies an active mutant.
+func script(mutants []mutant, texts ...string) job {
+	j := job{tool: newSimulator(0, 0, time.Minute)}
+	j.binary, j.trials = "sh", func(context.Context, *tool) (trials []trial, _ error) {
+		for i, text := range texts {
+			functions := `on() { case ,$ALLEGRO_MUTANT, in *,$1,*) echo "` + effectPrefix + `$1";; *) false;; esac; }
+				fail() { echo "seed 0 failed the check \"$1\": details"; exit 1; };`
+			trials = append(trials, trial{fmt.Sprint("trial ", i), []string{"-c", functions + text + "; true"}})
+		}
+		return trials, nil
+	}
+	for _, m := range mutants {
+		j.mutants = append(j.mutants, m.name)
+	}
+	return j
 }
 
 func TestOnlyAFailedCheckCatches(t *testing.T) {
-	passes, breaks := script("true", time.Minute), script("echo broken; exit 3", time.Minute)
-	catches := script(`echo "seed 4 failed the check \"$ALLEGRO_MUTANT\": details"; exit 1`, time.Minute)
-	hangs := script("exec sleep 60", 10*time.Millisecond)
+	var mutants []mutant
+	for _, name := range strings.Fields("a b c d e f g") {
+		mutants = append(mutants, behavior(name, "rule "+name))
+	}
 	var out strings.Builder
-	err := checkAll(t.Context(), &out, []job{
-		{behavior("a", "1: rule"), []*tool{breaks, catches, breaks}},
-		{behavior("b", "2: rule"), []*tool{passes, passes}},
-		{behavior("c", "3: rule"), []*tool{hangs, passes}},
-		{behavior("d", "4: rule"), []*tool{breaks}},
-	}, t.TempDir())
-	require.EqualError(t, err, "3 of 4 were not caught: b c d")
+	err := checkAll(t.Context(), &out, mutants, []job{script(mutants,
+		"on c; on a && fail first; on b && fail second",
+		"on c; on d && on e && fail together",
+		"on f && echo broken && exit 3",
+	)})
+	require.EqualError(t, err, "5 of 7 were not caught: c d e f g")
 	for _, line := range []string{
-		"[1: rule] caught by the script: \"a\" after 5 seeds (seed 4)\n",
-		"[2: rule] SURVIVED\n",
-		"[3: rule] UNDECIDED by the script: no check failed: timed out after 10ms\n",
-		"[4: rule] UNDECIDED by the script: no check failed: exit status 3\n\tbroken\n",
+		"[rule a] caught by the simulator: \"first\" in trial 0\n",
+		"[rule b] caught by the simulator: \"second\" in trial 0\n",
+		"[rule c] SURVIVED, with an effect in 2 trials\n",
+		"[rule d] SURVIVED, with an effect in 1 trials\n",
+		"[rule f] UNDECIDED by the simulator: no check failed: exit status 3 in trial 2\n\tbroken\n",
+		"[rule g] SURVIVED, with an effect in 0 trials\n",
 	} {
 		require.Contains(t, out.String(), line)
 	}
+}
 
-	require.NoError(t, checkBaseline(t.Context(), []*tool{passes}, t.TempDir()))
-	require.ErrorContains(t, checkBaseline(t.Context(), []*tool{passes, catches}, t.TempDir()), "without a mutant")
+func TestATrialThatAlwaysFailsCatchesNothing(t *testing.T) {
+	mutants := []mutant{behavior("a", "rule")}
+	for _, text := range []string{"fail always", "on a; fail always"} {
+		var out strings.Builder
+		require.ErrorContains(t, checkAll(t.Context(), &out, mutants, []job{script(mutants, text)}), "fails without a mutant")
+		require.Empty(t, out.String())
+	}
+}
+
+func TestTimeoutDecidesNothing(t *testing.T) {
+	j := script(nil)
+	j.timeout = 10 * time.Millisecond
+	r := j.run(t.Context(), trial{"a trial", []string{"-c", "exec sleep 60"}}, nil)
+	require.Equal(t, undecided, r.verdict)
+	require.Contains(t, r.reason, "timed out after 10ms")
 }

@@ -29,7 +29,7 @@ type edit struct {
 	// text selects the first statement.
 	text      string
 	statement bool
-	// prefix and suffix surround the match. In prefix, $on stands for the condition that the mutant is active.
+	// prefix and suffix surround the match. In prefix, $name stands for the mutant's quoted name.
 	prefix, suffix string
 }
 
@@ -38,27 +38,27 @@ type file string
 
 // never makes a condition false.
 func (f file) never(fn, condition string) edit {
-	return edit{f, fn, condition, false, "(!$on && (", "))"}
+	return f.replace(fn, condition, "false")
 }
 
 // always makes a condition true.
 func (f file) always(fn, condition string) edit {
-	return edit{f, fn, condition, false, "($on || (", "))"}
+	return f.replace(fn, condition, "true")
 }
 
 // replace substitutes another value for an expression. Both are always evaluated, so neither may have side effects.
 func (f file) replace(fn, expression, with string) edit {
-	return edit{f, fn, expression, false, "mutated($on, " + with + ", ", ")"}
+	return edit{f, fn, expression, false, "mutated($name, " + with + ", ", ")"}
 }
 
 // skip omits a statement.
 func (f file) skip(fn, statement string) edit {
-	return edit{f, fn, statement, true, "if !$on { ", " }"}
+	return edit{f, fn, statement, true, "if !mutant($name) { ", " }"}
 }
 
 // before runs code before a statement.
 func (f file) before(fn, statement, code string) edit {
-	return edit{f, fn, statement, true, "if $on { " + code + " }; ", ""}
+	return edit{f, fn, statement, true, "if mutant($name) { " + code + " }; ", ""}
 }
 
 // first runs code at the start of the function.

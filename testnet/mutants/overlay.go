@@ -12,22 +12,43 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// variable is the environment variable that names the active mutant.
-const variable = "ALLEGRO_MUTANT"
+const (
+	// variable is the environment variable that lists the active mutants, separated by commas.
+	variable = "ALLEGRO_MUTANT"
+	// effectPrefix begins the line that a mutant prints when it first changes what the product does.
+	effectPrefix = "mutant in effect: "
+)
 
 // switchSource is added to each edited package, after the package clause.
 const switchSource = `
-import "os"
+import (
+	"os"
+	"strings"
+	"sync"
+)
 
-var activeMutant = os.Getenv("` + variable + `")
+var activeMutants = func() map[string]*sync.Once {
+	active := make(map[string]*sync.Once)
+	for name := range strings.SplitSeq(os.Getenv("` + variable + `"), ",") {
+		active[name] = new(sync.Once)
+	}
+	return active
+}()
 
-func mutant(name string) bool { return name == activeMutant }
+func mutant(name string) bool {
+	once := activeMutants[name]
+	if once != nil {
+		once.Do(func() { print("` + effectPrefix + `" + name + "\n") })
+	}
+	return once != nil
+}
 
-func mutated[T any](active bool, replacement, original T) T {
-	if active {
+func mutated[T comparable](name string, replacement, original T) T {
+	if replacement != original && mutant(name) {
 		return replacement
 	}
 	return original
@@ -122,7 +143,7 @@ func (s *source) add(name string, e edit) error {
 		return fmt.Errorf("%#q matches %d times in function %s, want once", e.text, len(found), e.function)
 	}
 	start, end := s.span(found[0])
-	prefix := strings.ReplaceAll(e.prefix, "$on", fmt.Sprintf("mutant(%q)", name))
+	prefix := strings.ReplaceAll(e.prefix, "$name", strconv.Quote(name))
 	s.wraps = append(s.wraps, wrap{start, end, prefix, e.suffix})
 	return nil
 }

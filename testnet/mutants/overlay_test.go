@@ -40,17 +40,17 @@ func TestEdits(t *testing.T) {
 		edits    []edit // of the mutants a, b and c
 		old, new string
 	}{
-		{"never", []edit{sample.never("f", "b > 0")}, "b > 0", `(!mutant("a") && (b > 0))`},
-		{"always", []edit{sample.always("g", "a > 0")}, "return a > 0", `return (mutant("a") || (a > 0))`},
-		{"replace", []edit{sample.replace("f", "a + b", "a")}, "a + b", `mutated(mutant("a"), a, a + b)`},
+		{"never", []edit{sample.never("f", "b > 0")}, "b > 0", `mutated("a", false, b > 0)`},
+		{"always", []edit{sample.always("g", "a > 0")}, "return a > 0", `return mutated("a", true, a > 0)`},
+		{"replace", []edit{sample.replace("f", "a + b", "a")}, "a + b", `mutated("a", a, a + b)`},
 		{"skip", []edit{sample.skip("f", "g(b")}, "g(b)", `if !mutant("a") { g(b) }`},
 		{"before", []edit{sample.before("f", "return", "a++")}, "return a +", `if mutant("a") { a++ }; return a +`},
 		{"first", []edit{sample.first("f", "a++;\nb++")}, "if a >", `if mutant("a") { a++; b++ }; if a >`},
 		{"one condition twice", []edit{sample.never("f", "a == 1"), sample.always("f", "a == 1")},
-			"a == 1", `(!mutant("a") && ((mutant("b") || (a == 1))))`},
+			"a == 1", `mutated("a", false, mutated("b", true, a == 1))`},
 		{"nested", []edit{
 			sample.never("f", "b > 0"), sample.replace("f", "a < b", "true"), sample.always("f", "b > 0 && a < b"),
-		}, "b > 0 && a < b", `(mutant("c") || ((!mutant("a") && (b > 0)) && mutated(mutant("b"), true, a < b)))`},
+		}, "b > 0 && a < b", `mutated("c", true, mutated("a", false, b > 0) && mutated("b", true, a < b))`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var mutants []mutant
@@ -96,6 +96,6 @@ func TestOverlay(t *testing.T) {
 	require.Len(t, overlay.Replace, 2)
 	original := filepath.Join(root, string(sample))
 	require.Equal(t, sampleText, read(original))
-	require.Contains(t, read(overlay.Replace[original]), `mutant("a")`)
+	require.Contains(t, read(overlay.Replace[original]), `mutated("a", false`)
 	require.Equal(t, "package sample\n"+switchSource, read(overlay.Replace[filepath.Join(root, "mutant_switch.go")]))
 }

@@ -9,36 +9,62 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
 // A tool is a test binary that checks the product.
 type tool struct {
-	name    string     // of its package in testnet
-	runs    [][]string // the arguments of each run, the quickest first
-	timeout time.Duration
-	// violation describes the failed check that the output reports, or returns "".
-	violation func(output string) string
+	name string // of its package in testnet
+	// trials returns the tool's trials, the quickest first.
+	trials func(context.Context, *tool) ([]trial, error)
+	// violation matches the report of a failed check. Its first group names the check.
+	violation *regexp.Regexp
+	timeout   time.Duration // of a trial
 
 	binary, dir string // set once it is built
+	tmp         string // holds its temporary files, which it cannot remove if it panics or is killed
 }
 
-// newSearch returns the exhaustive search. Its scripted attacks are left out, because a mutant must be caught without a
-// scenario that was written for it.
+// A trial is one universe of the search or one seed of the simulator.
+type trial struct {
+	name string
+	args []string
+}
+
+// newSearch returns the exhaustive search. It prints the violation, the steps that lead to it, and the universe.
 func newSearch(timeout time.Duration) *tool {
-	return &tool{name: "search", timeout: timeout, violation: searchViolation, runs: [][]string{
-		{"-test.run", "^TestUniverses$"},
-		{"-test.run", "^TestRandomUniverses$"},
-	}}
+	violation := regexp.MustCompile(`--- FAIL: .*\n +\w+\.go:\d+: (.*)\n(?: +\d+\. .*\n)* +balances of `)
+	return &tool{name: "search", trials: universes, violation: violation, timeout: timeout}
 }
 
-func newSimulator(seeds int, timeout time.Duration) *tool {
-	return &tool{name: "simulator", timeout: timeout, violation: simulatorViolation, runs: [][]string{
-		{"-test.run", "^TestSeeds$", "-seeds", fmt.Sprintf("0-%d", seeds-1), "-shrink=false"},
-	}}
+// universes runs the search without a mutant to list its universes. Its scripted attacks are left out, because a mutant
+// must be caught without a scenario that was written for it.
+func universes(ctx context.Context, search *tool) (trials []trial, err error) {
+	all := trial{"the search", []string{"-test.run", "^Test(Random)?Universes$", "-test.v"}}
+	r := search.run(ctx, all, nil)
+	if r.verdict != survived {
+		return nil, baselineFailure(all, r)
+	}
+	for _, m := range regexp.MustCompile(`(?m)^=== RUN +(\w+)/(.+)`).FindAllStringSubmatch(r.output, -1) {
+		trials = append(trials, trial{"universe " + m[2], []string{"-test.run", "^" + m[1] + "$/^" + regexp.QuoteMeta(m[2]) + "$"}})
+	}
+	return trials, nil
 }
 
-// A verdict is the result of checking a mutant.
+func newSimulator(first, count int, timeout time.Duration) *tool {
+	seeds := func(context.Context, *tool) (trials []trial, _ error) {
+		for i := range count {
+			seed := strconv.Itoa(first + i)
+			name := fmt.Sprintf("seed %s, after %d seeds", seed, i+1)
+			trials = append(trials, trial{name, []string{"-test.run", "^TestSeeds$", "-seeds", seed, "-shrink=false"}})
+		}
+		return trials, nil
+	}
+	return &tool{name: "simulator", trials: seeds, violation: regexp.MustCompile(`failed the check "(.*?)":`), timeout: timeout}
+}
+
+// A verdict is the result of a trial for its mutants.
 type verdict int
 
 const (
@@ -47,76 +73,54 @@ const (
 	undecided // the tool timed out, or failed for another reason than a check or a panic
 )
 
-// A result is a verdict with its reason.
+// A result describes one run of a trial.
 type result struct {
-	verdict verdict
-	reason  string
-	output  string // of the run that failed
+	verdict   verdict
+	reason    string
+	output    string
+	effective []string // the mutants that changed what the product did
 }
 
-// check runs the tool with the named mutant, or with none if the name is empty. The tool keeps its temporary files in
-// tmp, because it cannot remove them if it panics or is killed.
-func (t *tool) check(ctx context.Context, name, tmp string) result {
+// run runs a trial with a group of mutants, which may be empty.
+func (t *tool) run(ctx context.Context, tr trial, mutants []string) result {
 	ctx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
-	for _, args := range t.runs {
-		args = slices.Concat(args, []string{"-test.failfast", "-test.parallel", "1"})
-		cmd := exec.CommandContext(ctx, t.binary, args...)
-		cmd.Dir, cmd.WaitDelay = t.dir, time.Second
-		cmd.Env = append(os.Environ(), variable+"="+name, "GOMAXPROCS=1", "TMPDIR="+tmp)
-		output, err := cmd.CombinedOutput()
-		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			err = fmt.Errorf("timed out after %v", t.timeout)
-		}
-		if r := t.judge(string(output), err); r.verdict != survived {
-			return r
-		}
+	cmd := exec.CommandContext(ctx, t.binary, slices.Concat(tr.args, []string{"-test.parallel", "1"})...)
+	cmd.Dir, cmd.WaitDelay = t.dir, time.Second
+	cmd.Env = append(os.Environ(), variable+"="+strings.Join(mutants, ","), "GOMAXPROCS=1", "GOGC=400", "TMPDIR="+t.tmp)
+	output, err := cmd.CombinedOutput()
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = fmt.Errorf("timed out after %v", t.timeout)
 	}
-	return result{}
+	r := t.judge(string(output), err)
+	r.reason = fmt.Sprintf("%s: %s in %s", t.name, r.reason, tr.name)
+	return r
 }
 
 var (
+	effectLine  = regexp.MustCompile(effectPrefix + `([a-z-]+)\n`)
 	panicLine   = regexp.MustCompile(`(?m)^panic: .*`)
 	testTimeout = regexp.MustCompile(`(?m)^panic: (test timed out|virtual time has stopped)`)
 	noTests     = regexp.MustCompile(`(?m)^testing: warning: no tests to run`)
-	// The search prints the failed test, the violation, the steps that lead to it, and the universe.
-	searchFailure    = regexp.MustCompile(`--- FAIL: (\S+) .*\n +\w+\.go:\d+: (.*)\n(?: +\d+\. .*\n)* +balances of `)
-	simulatorFailure = regexp.MustCompile(`seed (\d+) failed the check (".*?"):`)
 )
 
 // judge interprets the output and the error of one run.
 func (t *tool) judge(output string, err error) result {
-	v, reason := caught, t.violation(output)
-	switch {
+	r := result{verdict: caught, output: effectLine.ReplaceAllString(output, "")}
+	for _, m := range effectLine.FindAllStringSubmatch(output, -1) {
+		r.effective = append(r.effective, m[1])
+	}
+	switch violation := t.violation.FindStringSubmatch(r.output); {
 	case noTests.MatchString(output):
-		v, reason = undecided, "ran no test"
+		r.verdict, r.reason = undecided, "ran no test"
 	case err == nil:
-		return result{}
-	case reason != "":
+		r.verdict = survived
+	case violation != nil:
+		r.reason = strconv.Quote(violation[1])
 	case panicLine.MatchString(output) && !testTimeout.MatchString(output):
-		reason = panicLine.FindString(output)
+		r.reason = panicLine.FindString(output)
 	default:
-		v, reason = undecided, "no check failed: "+err.Error()
+		r.verdict, r.reason = undecided, "no check failed: "+err.Error()
 	}
-	return result{v, t.name + ": " + reason, output}
-}
-
-func searchViolation(output string) string {
-	m := searchFailure.FindStringSubmatch(output)
-	if m == nil {
-		return ""
-	}
-	return fmt.Sprintf("%q in %s", m[2], m[1])
-}
-
-func simulatorViolation(output string) string {
-	m := simulatorFailure.FindStringSubmatch(output)
-	if m == nil {
-		return ""
-	}
-	seed, err := strconv.Atoi(m[1])
-	if err != nil {
-		return ""
-	}
-	return fmt.Sprintf("%s after %d seeds (seed %d)", m[2], seed+1, seed)
+	return r
 }

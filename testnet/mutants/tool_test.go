@@ -22,7 +22,7 @@ FAIL
 FAIL
 `
 	const failedCheck = `    seeds_test.go:40: seed 17 failed the check "accepted means settled": payment "A": expired`
-	search, simulator, exit := newSearch(0), newSimulator(1, 0), errors.New("exit status 1")
+	search, simulator, exit := newSearch(0), newSimulator(0, 1, 0), errors.New("exit status 1")
 	for _, tt := range []struct {
 		tool    *tool
 		output  string
@@ -31,14 +31,13 @@ FAIL
 		reason  string
 	}{
 		{search, "PASS\n", nil, survived, ""},
-		{search, violation, exit, caught,
-			`search: "I2: A and B are certified and live in one slot" in TestUniverses/two_rivals`},
-		{search, incomplete, exit, undecided, "search: no check failed: exit status 1"},
-		{search, "testing: warning: no tests to run\nPASS\n", nil, undecided, "search: ran no test"},
-		{simulator, failedCheck, exit, caught, `simulator: "accepted means settled" after 18 seeds (seed 17)`},
-		{simulator, "panic: nil map\n\ngoroutine 1\n", exit, caught, "simulator: panic: nil map"},
-		{simulator, "panic: test timed out after 1s\n", exit, undecided, "simulator: no check failed: exit status 1"},
-		{simulator, "flag provided but not defined\n", exit, undecided, "simulator: no check failed: exit status 1"},
+		{search, violation, exit, caught, `"I2: A and B are certified and live in one slot"`},
+		{search, incomplete, exit, undecided, "no check failed: exit status 1"},
+		{search, "testing: warning: no tests to run\nPASS\n", nil, undecided, "ran no test"},
+		{simulator, failedCheck, exit, caught, `"accepted means settled"`},
+		{simulator, "panic: nil map\n\ngoroutine 1\n", exit, caught, "panic: nil map"},
+		{simulator, "panic: test timed out after 1s\n", exit, undecided, "no check failed: exit status 1"},
+		{simulator, "flag provided but not defined\n", exit, undecided, "no check failed: exit status 1"},
 	} {
 		r := tt.tool.judge(tt.output, tt.err)
 		require.Equal(t, tt.verdict, r.verdict, tt.output)
