@@ -23,6 +23,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -184,8 +185,12 @@ func checkAll(ctx context.Context, w io.Writer, mutants []mutant, jobs []job) er
 			return err
 		}
 	}
+	failures := slices.Collect(maps.Values(s.broken))
 	if len(missed) > 0 {
-		return fmt.Errorf("%d of %d were not caught: %s", len(missed), len(mutants), strings.Join(missed, " "))
+		failures = append(failures, fmt.Errorf("%d of %d were not caught: %s", len(missed), len(mutants), strings.Join(missed, " ")))
+	}
+	if len(failures) > 0 {
+		return errors.Join(failures...)
 	}
 	_, err := fmt.Fprintf(w, "%d of %[1]d were caught\n", len(mutants))
 	return err

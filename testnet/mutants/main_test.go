@@ -84,7 +84,7 @@ func TestATrialThatAlwaysFailsCatchesNothing(t *testing.T) {
 	for _, text := range []string{"fail always", "on a; fail always"} {
 		var out strings.Builder
 		require.ErrorContains(t, checkAll(t.Context(), &out, mutants, []job{script(mutants, text)}), "fails without a mutant")
-		require.Empty(t, out.String())
+		require.NotContains(t, out.String(), "caught")
 	}
 }
 

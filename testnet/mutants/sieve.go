@@ -21,12 +21,14 @@ type sieve struct {
 	caught   map[string]bool
 	effects  map[string]int    // the number of trials in which a mutant has changed what the product did
 	problems map[string]result // the last run of a mutant alone that was undecided
+	broken   map[string]error  // by the name of a trial that fails without a mutant
 }
 
 func newSieve(workers int, report func(string, result) error) *sieve {
 	return &sieve{
 		workers: workers, report: report,
 		caught: make(map[string]bool), effects: make(map[string]int), problems: make(map[string]result),
+		broken: make(map[string]error),
 	}
 }
 
@@ -54,7 +56,7 @@ func (s *sieve) sift(ctx context.Context, run runner, trials []trial, mutants []
 
 // try runs a trial with the uncaught mutants of a group, and adds those that had an effect to effective.
 func (s *sieve) try(ctx context.Context, run runner, t trial, group []string, effective map[string]bool) error {
-	if group = s.uncaught(group); len(group) == 0 || ctx.Err() != nil {
+	if group = s.remaining(t, group); len(group) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	r := run(ctx, t, group)
@@ -66,7 +68,8 @@ func (s *sieve) try(ctx context.Context, run runner, t trial, group []string, ef
 	case ctx.Err() != nil, r.verdict == survived:
 		return ctx.Err()
 	case len(suspects) == 0:
-		return baselineFailure(t, r)
+		s.discard(t, r)
+		return nil
 	case len(group) == 1:
 		return s.confirm(ctx, run, t, group[0], r)
 	}
@@ -82,7 +85,8 @@ func (s *sieve) confirm(ctx context.Context, run runner, t trial, name string, r
 	if baseline := run(ctx, t, nil); ctx.Err() != nil {
 		return ctx.Err()
 	} else if baseline.verdict != survived {
-		return baselineFailure(t, baseline)
+		s.discard(t, baseline)
+		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,13 +100,20 @@ func (s *sieve) confirm(ctx context.Context, run runner, t trial, name string, r
 	return s.report(name, r)
 }
 
-// baselineFailure returns the error for a trial that fails without a mutant, and would thus seem to catch all of them.
+// discard ends a trial that fails without a mutant, and would thus seem to catch all of them.
+func (s *sieve) discard(t trial, r result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.broken[t.name] = baselineFailure(t, r)
+}
+
 func baselineFailure(t trial, r result) error {
 	return fmt.Errorf("%s fails without a mutant: %s\n%s", t.name, r.reason, r.output)
 }
 
-func (s *sieve) uncaught(mutants []string) []string {
+// remaining returns the mutants that a trial can still catch.
+func (s *sieve) remaining(t trial, mutants []string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(mutants), func(name string) bool { return s.caught[name] })
+	return slices.DeleteFunc(slices.Clone(mutants), func(name string) bool { return s.caught[name] || s.broken[t.name] != nil })
 }

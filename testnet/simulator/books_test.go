@@ -31,6 +31,7 @@ type wallet struct {
 	keys     []string // idempotency keys, which are also the payments' notes
 	invoices []string
 	inbox    inbox
+	shared   bool // a second wallet has used its key
 }
 
 func newWallet(p *walletPlan) *wallet { return &wallet{walletPlan: p, inbox: newInbox()} }

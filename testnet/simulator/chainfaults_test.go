@@ -2,6 +2,8 @@ package simulator
 
 import (
 	"crypto/ecdsa"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
@@ -23,8 +25,23 @@ const (
 
 func (w *world) mine() {
 	for w.sleep(w.blockTime) {
-		w.mineBlock()
+		var halted bool
+		if w.locked(func() { halted = w.halts.cover(time.Now(), time.Now()) }); !halted {
+			w.mineBlock()
+		}
+		w.progress()
 	}
+}
+
+// haltedChain stops the production of blocks.
+func haltedChain(w *world, e event, _ dice) {
+	w.impair(func() {
+		var contested *span
+		w.locked(func() { w.halts.set(true); contested = w.contested.open() })
+		w.sleep(e.length)
+		w.locked(func() { w.halts.set(false); contested.to = time.Now().Add(w.blockTime) })
+		w.sleep(w.blocks(w.finalityLag + 1))
+	}, w.honest()...)
 }
 
 // mineBlock produces a block, and records it in the ledger before any checker can look at its effects.
@@ -36,7 +53,6 @@ func (w *world) mineBlock() {
 		}
 	})
 	w.must(err)
-	w.progress()
 }
 
 // transact sends calls from an account at the patron's expense.
@@ -123,6 +139,7 @@ func contestedBlocks(w *world, e event, d dice) {
 	w.log("others burn %d quarters of each block at a tip of %.1f gwei", calls, float64(tip)/gwei)
 	var s *span
 	w.locked(func() {
+		w.crowded = true
 		if s = new(span); calls == 4 {
 			s = w.contested.open()
 		}
@@ -143,7 +160,7 @@ func contestedBlocks(w *world, e event, d dice) {
 // emptySponsors takes the money out of some or all sponsors' accounts, and returns it later.
 func emptySponsors(w *world, e event, d dice) {
 	hosts := some(d, w.honest(p2p.RoleValidator), pick(d, 50, 100))
-	w.impair(func() {
+	w.mute(func() {
 		w.awaitBlock()
 		for _, h := range hosts {
 			var held int64
@@ -161,7 +178,7 @@ func emptySponsors(w *world, e event, d dice) {
 
 // gasOf returns the balance of a validator's sponsor. mu must be held.
 func (w *world) gasOf(h *host) int64 {
-	return w.chain.outside[holding{w.feeToken, addressOf(h.account)}]
+	return w.chain.balances[holding{w.feeToken, addressOf(h.account)}]
 }
 
 // refillSponsors does what operators do when their sponsors run low.
@@ -174,23 +191,52 @@ func (w *world) refillSponsors() {
 	}
 }
 
-// freeze has the issuer freeze a payer, a payee or the vault for a while.
+// freeze has the issuer freeze a payer, a payee, a sponsor or the vault for a while. It prefers the payer of a payment that
+// is about to be certified.
 func freeze(w *world, e event, d dice) {
 	accounts := []common.Address{w.host(pick(d, w.walletNames()...)).wallet.address, addressOf(pick(d, w.accomplices...)), addressOf(w.bystanders[0])}
 	if w.inVault() {
 		accounts[2] = w.vault()
+	} else if w.fees && !w.gasInAsset {
+		accounts = append(accounts, slices.Repeat([]common.Address{addressOf(w.host(pick(d, w.validators()...)).account)}, 2)...)
 	}
 	account := pick(d, accounts...)
+	if p := w.awaitPayment(pick(d, 0, 10*time.Second)); p != nil {
+		account = p.Sender
+	}
 	w.enact(patron, setFrozen(account, 1))
 	w.sleep(e.length)
 	w.enact(patron, setFrozen(account, 0))
 }
 
-// receivePolicy has a payee refuse all transfers for a while.
-func receivePolicy(w *world, e event, _ dice) {
+// awaitPayment returns the next payment to a dishonest payer, or nil if there is none for some time.
+func (w *world) awaitPayment(patience time.Duration) (p *payment) {
+	for began, timeout := time.Now(), time.After(patience); p == nil; {
+		select {
+		case <-w.news.Next():
+		case <-timeout:
+			return nil
+		}
+		w.locked(func() {
+			for _, q := range w.payments.all {
+				if !q.seen.Before(began) && strings.HasPrefix(w.names[q.Recipient], "mallory") {
+					p = q
+				}
+			}
+		})
+	}
+	return p
+}
+
+// receivePolicy has a payee or a sponsor refuse all transfers for a while.
+func receivePolicy(w *world, e event, d dice) {
 	const rejectAll, allowAll = 0, 1
+	key := w.bystanders[0]
+	if w.fees && !w.inVault() && w.wealthy() && !w.has(kindEmptied) && d.chance(60) { // otherwise it could not be refilled
+		key = w.host(pick(d, w.validators()...)).account
+	}
 	set := func(payers uint64) {
-		w.enact(w.bystanders[0], tx76.Call{To: &tempo.PolicyRegistry, Input: tempo.EncodeSetReceivePolicy(payers, allowAll, common.Address{})})
+		w.enact(key, tx76.Call{To: &tempo.PolicyRegistry, Input: tempo.EncodeSetReceivePolicy(payers, allowAll, common.Address{})})
 	}
 	set(rejectAll)
 	w.sleep(e.length)

@@ -22,9 +22,13 @@ type epoch struct {
 	proposal  common.Hash
 	members   []*host              // by signer index
 	keys      []ed25519.PrivateKey // by signer index
-	chosen    bool                 // the chain shows enough approvals
 	active    bool                 // its predecessor has signed the succession
-	end       uint64               // the start of the successor once that is active, and otherwise the committee's end
+	end       uint64               // the start of the successor, and otherwise the committee's end
+
+	predecessor *epoch
+	successor   *epoch // the proposal that is chosen at the newest block, or nil
+	void        bool   // it can no longer be chosen
+	stored      bool   // a validator has the proposal on its disk
 }
 
 // addEpoch records a committee. newKeys holds the vote keys that its members do not use yet. mu must be held.
@@ -32,7 +36,7 @@ func (w *world) addEpoch(c *fastpay.Committee, newKeys map[*host]ed25519.Private
 	e := &epoch{committee: c, rules: w.rules, members: make([]*host, c.Len()), keys: make([]ed25519.PrivateKey, c.Len()), active: len(w.epochs) == 0, end: c.End()}
 	for _, h := range w.order {
 		for _, key := range []ed25519.PrivateKey{h.voteKey, newKeys[h]} {
-			if key == nil {
+			if key == nil || h.original != nil {
 				continue
 			}
 			if i, member := c.Index(key.Public().(ed25519.PublicKey)); member {
@@ -85,7 +89,6 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 	var (
 		staying []*host
 		newKeys = make(map[*host]ed25519.PrivateKey)
-		next    *epoch
 	)
 	w.locked(func() {
 		old = w.activeEpoch()
@@ -103,22 +106,26 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 		h := w.addNewcomer()
 		staying, operators, newKeys[h] = append(staying, h), append(operators, h), h.voteKey
 	}
-	proposal := w.propose(d, staying, newKeys)
-	if proposal == nil {
+	seats, waver := w.newSeats(d, staying, newKeys), d.chance(50)
+	start := chainNow() + w.maxLife + w.seconds(3+w.finalityLag) + 5
+	if waver {
+		start += w.seconds(3)
+	}
+	propose := func(delay uint64) *epoch { return w.propose(staying[0], old, start+delay, seats, newKeys) }
+	if d.chance(25) { // some peers miss the proposal and the choice
+		cut, d := event{number: int(start), length: time.Until(timeOf(start)) / between[time.Duration](d, 1, 3)}, d.fork()
+		w.users.Go(func() { partition(w, cut, d) })
+	}
+	first := propose(0)
+	if first == nil {
 		return nil
 	}
-	w.locked(func() {
-		next = w.addEpoch(proposal.Committee(), newKeys)
-		next.proposal = proposal.Hash()
-	})
+	w.vote(d, operators, first, waver, propose)
+	next := w.awaitChoice(d, old)
+	if next == nil || !w.awaitSuccession(next) {
+		return nil
+	}
 	var operating sync.WaitGroup
-	for _, h := range operators {
-		operating.Go(func() { w.approve(h, proposal) })
-	}
-	operating.Wait()
-	if !w.awaitSuccession(old, next) {
-		return nil
-	}
 	for h, key := range newKeys {
 		operating.Go(func() { w.installKey(h, key, next) })
 	}
@@ -134,50 +141,45 @@ func (w *world) addNewcomer() (h *host) {
 	return h
 }
 
-// propose has the first of the next members propose their committee.
-func (w *world) propose(d dice, members []*host, newKeys map[*host]ed25519.PrivateKey) (proposal *fastpay.Proposal) {
-	var seats []netfile.Member
-	proofs, heaviest := make(map[netfile.Key][]byte), pick[uint64](d, 1, 4)
+// seating is the members of a proposed committee, with the proofs of their keys.
+type seating struct {
+	members []netfile.Member
+	proofs  map[netfile.Key][]byte
+}
+
+func (w *world) newSeats(d dice, members []*host, newKeys map[*host]ed25519.PrivateKey) seating {
+	s, heaviest := seating{proofs: make(map[netfile.Key][]byte)}, pick[uint64](d, 1, 4)
 	for _, h := range members {
 		key := h.boot().voteKey
 		if newKeys[h] != nil {
 			key = newKeys[h]
 		}
 		seat := w.seat(h, key, between(d, 1, heaviest))
-		seats, proofs[seat.Key] = append(seats, seat), netfile.SignSeat(w.rules.ChainID(), seat, key)
+		s.members, s.proofs[seat.Key] = append(s.members, seat), netfile.SignSeat(w.rules.ChainID(), seat, key)
 	}
-	w.use(members[0], func(ctx context.Context, p *testnet.Peer) {
+	return s
+}
+
+// propose has a validator propose a successor of old. It returns nil if that fails.
+func (w *world) propose(h *host, old *epoch, start uint64, seats seating, newKeys map[*host]ed25519.PrivateKey) (e *epoch) {
+	w.use(h, func(ctx context.Context, p *testnet.Peer) {
 		all := p.Validator.Successions().Network().AllCommittees()
 		next := all[len(all)-1]
-		next.Epoch, next.Start, next.Members = next.Epoch+1, chainNow()+w.maxLife+w.seconds(3+w.finalityLag)+5, seats
-		next.End = next.Start + 1<<30
-		var err error
-		proposal, err = p.Validator.Propose(ctx, next, proofs)
-		w.log("%s proposes %d validators from %d on: %v", p.Name, len(seats), w.clock(next.Start), errorText(err))
-	})
-	return proposal
-}
-
-// approve has an operator try for a few seconds to approve a proposal.
-func (w *world) approve(h *host, proposal *fastpay.Proposal) {
-	w.use(h, func(ctx context.Context, p *testnet.Peer) {
-		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-		defer cancel()
-		_, err := p.Validator.Successions().Await(ctx, proposal.Hash())
+		next.Epoch, next.Start, next.End, next.Members = old.committee.Epoch()+1, start, start+1<<30, seats.members
+		proposal, err := p.Validator.Propose(ctx, next, seats.proofs)
+		w.log("%s proposes %d validators from %d on: %v", p.Name, len(next.Members), w.clock(start), errorText(err))
 		if err == nil {
-			_, err = p.Validator.Approve(ctx, proposal.Hash())
+			w.locked(func() {
+				e = w.addEpoch(proposal.Committee(), newKeys)
+				e.proposal, e.predecessor = proposal.Hash(), old
+			})
 		}
-		w.log("%s approves: %v", h.name, errorText(err))
 	})
+	return e
 }
 
-// awaitSuccession reports whether the operators have chosen a committee in time, and then waits until it is active.
-func (w *world) awaitSuccession(old, next *epoch) bool {
-	if !w.wasChosen(old, next) {
-		return false
-	}
-	w.locked(func() { old.end, next.chosen = next.committee.Start(), true })
-	w.sleep(time.Until(timeOf(next.committee.Start())))
+// awaitSuccession waits until a chosen committee is active, and reports whether the run continues.
+func (w *world) awaitSuccession(next *epoch) bool {
 	w.eventuallyAfterFaults(checkLiveness, 30*time.Second+w.blocks(5), func() string {
 		if !slices.ContainsFunc(w.honest(p2p.RoleValidator), func(h *host) bool { return w.knows(h, next) }) {
 			return "the chosen committee is not active"
@@ -196,21 +198,6 @@ func (w *world) awaitSuccession(old, next *epoch) bool {
 	}
 	w.count("committee changes")
 	return w.ctx.Err() == nil
-}
-
-// wasChosen reports whether the chain shows approvals by quorums of both committees, early enough (section 4.8).
-func (w *world) wasChosen(old, next *epoch) (chosen bool) {
-	approved := func(e *epoch) bool {
-		return isQuorum(e.committee, func(i int) bool {
-			a, found := w.chain.approvals[addressOf(e.members[i].account)]
-			return found && a.proposal == next.proposal && a.time+w.maxLife <= next.committee.Start()
-		})
-	}
-	for last := timeOf(next.committee.Start() - w.maxLife + 1); ; {
-		if w.locked(func() { chosen = approved(old) && approved(next) }); chosen || time.Now().After(last) || !w.awaitBlock() {
-			return chosen
-		}
-	}
 }
 
 // knows reports whether a host's peer is running and holds the succession of a committee.

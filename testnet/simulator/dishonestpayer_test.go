@@ -2,20 +2,18 @@ package simulator
 
 import (
 	"crypto/ecdsa"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
-	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 )
 
 // dishonestPayer signs arbitrary envelopes, and sends them to any validators at any time. It knows every payment and
 // vote.
 func dishonestPayer(w *world, e event, d dice) {
-	s := w.newStranger(fmt.Sprintf("stranger-%d", e.number))
+	s := w.newStranger(e.name("stranger"))
 	if s == nil {
 		return
 	}
@@ -37,6 +35,60 @@ func dishonestPayer(w *world, e event, d dice) {
 			s.deliver(d, w.sign(key, second), validators[part:])
 		default:
 			s.deliver(d, w.sign(key, w.invent(d, key, odd)), some(d, validators, pick(d, 60, 100, 100)))
+		}
+	}
+}
+
+// foreignPayer pays the dishonest payers in the network's other token, which they then cite.
+func foreignPayer(w *world, e event, d dice) {
+	s := w.newStranger(e.name("foreigner"))
+	if s == nil {
+		return
+	}
+	defer s.close()
+	for end := time.Now().Add(e.length); time.Now().Before(end) && w.sleep(between(d, time.Second, 4*time.Second)); {
+		env := w.invent(d, w.foreigner, 0)
+		env.Recipient = addressOf(pick(d, w.accomplices...))
+		env.Amount.SetUint64(dollar)
+		s.deliver(d, w.sign(w.foreigner, env), w.honest(p2p.RoleValidator))
+	}
+}
+
+// flood sends more short-lived payments to new accounts than a block can execute.
+func flood(w *world, e event, d dice) {
+	s := w.newStranger(e.name("flooder"))
+	if s == nil {
+		return
+	}
+	defer s.close()
+	key := pick(d, w.accomplices...)
+	w.awaitBlock()
+	w.locked(func() { w.crowded = true; w.setState(addressOf(key), floods, true) })
+	s.sendChain(w.invent(d, key, 0), key, 230, func() common.Address { return newAddress(d) })
+	w.sleep(w.blocks(4))
+	w.locked(func() { w.setState(addressOf(key), floods, false) })
+}
+
+// sendChain sends a number of small payments to all validators. The first has the position and the parents of env.
+func (s *stranger) sendChain(env fastpay.Envelope, key *ecdsa.PrivateKey, count int, payee func() common.Address) {
+	const perRequest = 16
+	w := s.world
+	env.Amount.SetOne()
+	env.Payout, env.ValidBefore = false, min(env.ValidBefore, chainNow()+w.minSettle+3)
+	var items []*wirePayment
+	for i := range count {
+		env.Recipient = payee()
+		p := w.sign(key, env)
+		if p == nil {
+			return
+		}
+		env.Seq, env.Prev, env.Parents = env.Seq+1, p.id, nil
+		if items = append(items, &wirePayment{Tx: p.tx.Encode()}); len(items) == perRequest || i == count-1 {
+			for _, h := range w.honest(p2p.RoleValidator) {
+				s.submit(h, items...)
+			}
+			items = nil
+			w.sleep(w.roundTrip/2 + 20*time.Millisecond)
 		}
 	}
 }
@@ -67,7 +119,7 @@ func (w *world) invent(d dice, key *ecdsa.PrivateKey, odd int) (env fastpay.Enve
 			active = pick(d, slices.DeleteFunc(slices.Clone(w.epochs), func(e *epoch) bool { return !e.active })...)
 		}
 		c := active.committee
-		env = fastpay.Envelope{ChainID: c.ChainID(), CommitteeID: c.ID(), Asset: testnet.Asset, Sender: addressOf(key), MaxFee: active.rules.MaxFeeFor(c)}
+		env = fastpay.Envelope{ChainID: c.ChainID(), CommitteeID: c.ID(), Asset: w.assetOf(addressOf(key)), Sender: addressOf(key), MaxFee: active.rules.MaxFeeFor(c)}
 		path := w.inventPosition(d, &env, odd)
 		credits := w.inventParents(d, &env, path, odd)
 		w.inventExpiry(d, &env, credits, odd)

@@ -42,7 +42,7 @@ func (w *world) choose(d dice, p *payment) *fastpay.QC {
 	qc := p.qc()
 	if qc == nil && d.chance(15) {
 		qc = fastpay.NewQC(p.epoch.committee, p.tx, p.certificates())
-		if !w.inVault() && w.hosts[w.names[p.Sender]] == nil {
+		if !w.inVault() && !w.isHonestPayment(p) {
 			w.setState(p.Sender, strayed, true) // a payer's second payment for a slot is a transaction outside the protocol
 		}
 	}

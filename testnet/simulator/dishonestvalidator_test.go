@@ -213,23 +213,50 @@ func (t *traitor) Cosign(_ context.Context, c *fastpay.Committee, list []fastpay
 // next committee.
 func (t *traitor) Successors(p2p.SuccessionRequest) (resp p2p.SuccessionResponse) {
 	var (
-		w, c = t.world, t.committee
-		n    int
+		n      int
+		chosen *epoch
 	)
-	if w.locked(func() { n = t.dice.IntN(20) }); n > 1 {
+	t.world.locked(func() { n, chosen = t.dice.IntN(20), t.world.epochs[0].successor })
+	switch {
+	case n < 3:
+		return t.usurp(n)
+	case chosen == nil:
 		return p2p.SuccessionResponse{Chosen: number(1), Start: chainNow() + 2}
 	}
+	resp = p2p.SuccessionResponse{Chosen: chosen.proposal, Start: chainNow() + 2}
+	if t.world.inVault() && n < 12 { // only the peers' half of this signature is valid
+		vote := ed25519.Sign(t.key, fastpay.SuccessionDigest(t.committee.ID(), chosen.proposal).Bytes())
+		resp.Words = []fastpay.Word{{Signer: uint64(t.signer), Signature: slices.Concat(vote, vote)}}
+	}
+	return resp
+}
+
+// usurp returns one of three forgeries of a committee that has only the traitor: a succession with one signature, one
+// with that signature for all members, or a proposal whose fees go to another account than its seat shows.
+func (t *traitor) usurp(forgery int) (resp p2p.SuccessionResponse) {
+	w, c := t.world, t.committee
 	next := w.network.File().Committees[0]
 	next.Epoch, next.Start, next.Members = next.Epoch+1, chainNow(), []netfile.Member{w.seat(w.host(t.name), t.key, 1)}
 	successor, seats, err := w.network.File().Propose(next, nil)
 	if !w.must(err) {
 		return resp
 	}
+	if forgery == 2 {
+		thief := &next.Members[0]
+		thief.Sponsor = netfile.Address(addressOf(w.accomplices[0]))
+		successor, _, err = w.network.File().Propose(next, map[netfile.Key][]byte{thief.Key: netfile.SignSeat(c.ChainID(), *thief, t.key)})
+		if w.must(err) && w.fees && !w.inVault() {
+			content := fastpay.ProposalContent(c, successor, seats)
+			resp.Proposals = [][]byte{fastpay.NewProposal(content, t.signer, ed25519.Sign(t.key, fastpay.ProposalDigest(content).Bytes()))}
+			w.locked(func() { w.payments.malformed[fastpay.ProposalDigest(content)] = true })
+		}
+		return resp
+	}
 	content := fastpay.ProposalContent(c, successor, seats)
 	vote := ed25519.Sign(t.key, fastpay.SuccessionDigest(c.ID(), fastpay.ProposalDigest(content)).Bytes())
 	var votes []fastpay.Word
 	for signer := range c.Len() {
-		if signer == t.signer || n == 1 {
+		if signer == t.signer || forgery == 1 {
 			votes = append(votes, fastpay.Word{Signer: uint64(signer), Signature: vote})
 		}
 	}

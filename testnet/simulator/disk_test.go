@@ -89,6 +89,13 @@ func (d *disk) latencySince(t time.Time) time.Duration {
 	return d.latency
 }
 
+// fullSince reports whether every write has failed since a moment.
+func (d *disk) fullSince(t time.Time) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.full && d.changed.Before(t)
+}
+
 // repair ends the disk's faults, and completes the syncs that are waiting.
 func (d *disk) repair() {
 	d.degrade(0, false)

@@ -1,7 +1,7 @@
 package simulator
 
 import (
-	"fmt"
+	"context"
 	"slices"
 	"time"
 
@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
@@ -18,7 +19,7 @@ const checkValid = "peers hold only valid messages"
 // forger sends messages that can never be valid: malformed payments, QCs without a quorum's votes, and evidence against
 // honest peers.
 func forger(w *world, e event, d dice) {
-	s := w.newStranger(fmt.Sprintf("forger-%d", e.number))
+	s := w.newStranger(e.name("forger"))
 	if s == nil {
 		return
 	}
@@ -36,14 +37,32 @@ func forger(w *world, e event, d dice) {
 	}
 }
 
+// checkProposals checks that a validator holds no invalid proposal.
+func (w *world) checkProposals(h *host) {
+	w.use(h, func(_ context.Context, p *testnet.Peer) {
+		if p.Validator == nil {
+			return
+		}
+		proposals := p.Validator.Successions().Proposals()
+		w.locked(func() {
+			if slices.ContainsFunc(proposals, func(p *fastpay.Proposal) bool { return w.payments.malformed[p.Hash()] }) {
+				w.failLocked(checkValid, "%s holds an invalid proposal", h.name)
+			}
+		})
+	})
+}
+
 // sendMalformed sends a payment that breaks a rule of section 1.
 func (s *stranger) sendMalformed(d dice, to *host) {
 	w, key := s.world, pick(d, s.world.accomplices...)
 	env, victim := w.invent(d, key, 0), w.host(w.wallets[0].name).wallet.address
 	env.Amount.SetOne()
+	env.Note = number(d.Uint64()) // no valid payment has the same id
+	var byAccessKey bool
 	pick(d,
+		func() { byAccessKey = true },
 		func() { env.ChainID++ },
-		func() { env.Asset[19]++ },
+		func() { env.Asset[19] += 9 },
 		func() { env.MaxFee.AddUint64(&env.MaxFee, 1) },
 		func() { env.Amount.Clear() },
 		func() { env.Recipient = pick(d, common.Address{}, testnet.Asset) },
@@ -64,9 +83,14 @@ func (s *stranger) sendMalformed(d dice, to *host) {
 	if !w.inVault() {
 		hash = env.Transaction(c).SignHash()
 	}
+	var prefix []byte
+	if byAccessKey {
+		prefix = append([]byte{0x04}, env.Sender[:]...)
+		hash = crypto.Keccak256Hash(prefix[:1], hash[:], env.Sender[:])
+	}
 	signature, err := tx76.SignSecp256k1(hash, key)
 	if id != (fastpay.ID{}) && w.must(err) {
-		s.submit(to, &wirePayment{Tx: w.encode(&env, signature)})
+		s.submit(to, &wirePayment{Tx: w.encode(&env, append(prefix, signature...))})
 	}
 }
 

@@ -3,7 +3,6 @@ package simulator
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -18,7 +17,7 @@ func formerCommittee(w *world, e event, d dice) {
 	if old == nil {
 		return
 	}
-	s := w.newStranger(fmt.Sprintf("former-%d", e.number))
+	s := w.newStranger(e.name("former"))
 	if s == nil {
 		return
 	}
@@ -32,39 +31,50 @@ func formerCommittee(w *world, e event, d dice) {
 		env.CommitteeID = old.committee.ID()
 		if p := w.sign(key, env); p != nil && w.forge(p) {
 			w.count("forged QCs")
-			w.handToPayee(p)
 			var qc *fastpay.QC
 			w.locked(func() { qc = p.qc() })
+			w.handToPayee(p, qc.Certificates())
 			for _, h := range some(d, w.honest(p2p.RoleValidator), 70) {
 				s.submit(h, &wirePayment{p.tx.Encode(), []rlp.RawValue{qc.Encode()}})
 			}
 			s.deliver(d, w.sign(key, w.invent(d, key, 10)), w.honest(p2p.RoleValidator))
+		}
+		if p := w.sign(key, w.invent(d, key, 0)); p != nil && p.epoch != old { // it never reaches the new committee
+			w.handToPayee(p, w.votesOf(old, p))
 		}
 	}
 }
 
 // forge adds the votes of all members of a payment's committee, and reports whether it has succeeded.
 func (w *world) forge(p *payment) bool {
-	w.locked(func() { p.forged = true })
-	for signer, key := range p.epoch.keys {
-		batch, err := fastpay.SignBatch(p.epoch.committee, signer, []fastpay.ID{p.id}, key)
-		if !w.must(err) {
-			return false
+	votes := w.votesOf(p.epoch, p)
+	w.locked(func() {
+		p.forged = true
+		for _, vote := range votes {
+			w.recordVote(p, vote, nil)
 		}
-		w.locked(func() { w.recordVote(p, batch.Certificate(0), nil) })
-	}
-	return true
+	})
+	return len(votes) == len(p.epoch.keys)
 }
 
-// handToPayee gives a wallet a payment and its votes, as any full peer can in a response to a sync. A payee that has not
-// learned of the new committee cannot detect the forgery, so it is left alone.
-func (w *world) handToPayee(p *payment) {
+// votesOf signs a payment with all keys of a committee.
+func (w *world) votesOf(e *epoch, p *payment) (votes []*fastpay.Certificate) {
+	for signer, key := range e.keys {
+		if batch, err := fastpay.SignBatch(e.committee, signer, []fastpay.ID{p.id}, key); w.must(err) {
+			votes = append(votes, batch.Certificate(0))
+		}
+	}
+	return votes
+}
+
+// handToPayee gives a wallet a payment and votes, as any full peer can in a response to a sync. A payee that has not
+// learned of the new committee cannot detect a forgery, so it is left alone.
+func (w *world) handToPayee(p *payment, votes []*fastpay.Certificate) {
 	var (
 		payee *host
-		votes []*fastpay.Certificate
 		next  *epoch
 	)
-	w.locked(func() { payee, votes, next = w.hosts[w.names[p.Recipient]], p.certificates(), w.activeEpoch() })
+	w.locked(func() { payee, next = w.hosts[w.names[p.Recipient]], w.activeEpoch() })
 	if payee == nil || !w.knows(payee, next) {
 		return
 	}
@@ -76,6 +86,6 @@ func (w *world) handToPayee(p *payment) {
 				refusal = errors.Join(refusal, b.AddCertificate(vote))
 			}
 		})
-		w.log("%s receives the forged QC of %s: %s", payee.name, short(p.id), errorText(errors.Join(err, refusal)))
+		w.log("%s receives %s with %d votes: %s", payee.name, short(p.id), len(votes), errorText(errors.Join(err, refusal)))
 	})
 }

@@ -27,14 +27,8 @@ func (w *world) failing(h *host) (conditions []health.Condition, running bool) {
 func (w *world) watchHealth() {
 	for w.sleep(5 * time.Second) {
 		for _, h := range w.honest() {
-			var stall string
-			if w.locked(func() { stall = w.stallAt(h) }); stall != "" {
-				w.count("stalls")
-				asked := time.Now() // a peer whose disk hangs may answer only when the stall is over
-				if conditions, running := w.failing(h); running && len(conditions) == 0 && time.Since(asked) == 0 {
-					w.fail(checkAlarm, "%s reports nothing, although %s", h.name, stall)
-				}
-			}
+			w.checkAlarms(h)
+			w.checkProposals(h)
 			if len(w.events) == 0 {
 				if problem := w.falseAlarm(h); problem != "" {
 					w.fail(checkFalseAlarm, "%s", problem)
@@ -44,24 +38,84 @@ func (w *world) watchHealth() {
 	}
 }
 
-// stallAt describes a payment that has been stuck for long during a peer's current boot, or returns "". mu must be held.
-func (w *world) stallAt(h *host) string {
-	b := h.boot()
-	if b == nil {
-		return ""
-	}
-	running := time.Since(b.from)
+// checkAlarms checks that a peer reports the problems that it can see.
+func (w *world) checkAlarms(h *host) {
+	w.use(h, func(_ context.Context, p *testnet.Peer) {
+		var (
+			stall, condition string
+			expiries         int
+			active           *epoch
+		)
+		w.locked(func() {
+			stall, condition = w.stallAt(h)
+			expiries, h.boot().expiries, active = h.boot().expiries, 0, w.activeEpoch()
+		})
+		if stall != "" {
+			w.count("stalls")
+			asked := time.Now() // a peer whose disk hangs may answer only when the stall is over
+			reports := func(c health.Condition) bool { return condition == "" || c.Name == condition }
+			if !slices.ContainsFunc(health.Standing(p.Health()), reports) && time.Since(asked) == 0 {
+				w.fail(checkAlarm, "%s does not report that %s", h.name, stall)
+			}
+		}
+		if expiries > 0 && int(w.metric(p, "allegro_certified_expired_total")[0].GetCounter().GetValue()) < expiries {
+			w.fail(checkAlarm, "%s has not counted %d certified payments that have expired", h.name, expiries)
+		}
+		members := p.Node.Members(active.committee.ID())
+		w.locked(func() {
+			w.checkLacks(h, active, members)
+			w.checkExpiries(h)
+		})
+	})
+}
+
+// stallAt describes a payment that has been stuck for long during a peer's current boot, or returns "". It also returns
+// the condition that must fail, or "" if any suffices. mu must be held.
+func (w *world) stallAt(h *host) (stall, condition string) {
+	running := time.Since(h.boot().from)
 	for _, p := range w.payments.all {
 		own := h.wallet != nil && p.Sender == h.wallet.address
 		switch since := p.proved[h]; {
-		case !w.isPending(p) || p.forged || p.ended[h] || !h.rolledBack.IsZero():
+		case !w.isPending(p) || p.forged || !p.ended[h].IsZero() || !h.soleWriter():
 		case own && since.IsZero() && min(running, time.Since(p.seen)) > 40*time.Second:
-			return w.describe(p) + " has no QC"
+			return w.describe(p) + " has no QC", ""
 		case !since.IsZero() && min(running, time.Since(since)) > w.blocks(health.LateBlocks)+10*time.Second:
-			return w.describe(p) + " is not settled"
+			if h.awake(since, time.Now()) {
+				condition = "unsettled"
+			}
+			return w.describe(p) + " is not settled", condition
 		}
 	}
-	return ""
+	return "", ""
+}
+
+// checkLacks checks that a peer knows which of its validators have had an empty sponsor for longer than the interval of
+// Heads. mu must be held.
+func (w *world) checkLacks(h *host, e *epoch, members []p2p.MemberInfo) {
+	from, now := time.Now().Add(-w.viewLag()-11*time.Second), time.Now()
+	for _, m := range members {
+		v := e.members[m.Index]
+		if m.Subscribed && len(w.epochs) == 1 && v.awake(from, now) && h.awake(from, now) &&
+			w.chain.periods(addressOf(v.account), penniless).cover(from, now) && !slices.Contains(m.Lacks, p2p.LackFees) {
+			w.failLocked(checkAlarm, "%s has not reported to %s that its sponsor is empty", v.name, h.name)
+		}
+	}
+}
+
+// checkExpiries checks that a validator in a vault reports a payment as EXPIRED once its predecessor is. mu must be held.
+func (w *world) checkExpiries(h *host) {
+	from := time.Now().Add(-w.viewLag())
+	if !w.inVault() || h.role != p2p.RoleValidator || !h.awake(from, time.Now()) || !h.rolledBack.IsZero() {
+		return
+	}
+	for _, p := range w.payments.all {
+		hasExpired := func(prev *payment) bool {
+			return timeOf(prev.ValidBefore).Before(from) && prev.proved[h].After(h.boot().from)
+		}
+		if path := w.predecessors(p); isBefore(p.proved[h], from) && p.ended[h].IsZero() && len(path) > 0 && hasExpired(path[0]) {
+			w.failLocked(checkStages, "%s still waits for %s, whose predecessor has expired", h.name, w.describe(p))
+		}
+	}
 }
 
 // falseAlarm describes a failing condition of a peer that no lasting cause explains, or returns "".
@@ -87,7 +141,7 @@ func (w *world) lastingProblems(h *host) (conditions []string) {
 		if m.dishonest {
 			conditions = append(conditions, "fork", "settling")
 		}
-		if w.gasOf(m) < ample/2 || len(w.events) == 0 && w.sponsorBalance != ample {
+		if w.gasOf(m) < ample/2 || w.budget > 0 || len(w.events) == 0 && !w.wealthy() {
 			conditions = append(conditions, "sponsor", "settling", "quorum")
 		}
 	}
@@ -97,16 +151,16 @@ func (w *world) lastingProblems(h *host) (conditions []string) {
 	if h.role == p2p.RoleAggregator && slices.ContainsFunc(h.boots, func(b *boot) bool { return b.skew > 0 }) {
 		conditions = append(conditions, "clock") // its timestamps never go back
 	}
-	if h.wallet != nil && !h.rolledBack.IsZero() {
+	if h.wallet != nil && !h.soleWriter() {
 		conditions = append(conditions, "account")
 	}
-	if h.wallet != nil && !w.hasOwnGas(h) {
+	if h.wallet != nil && !w.canSettle(h) {
 		conditions = append(conditions, "self-settlement")
 	}
 	if slices.ContainsFunc(w.payments.all, w.isDelayed) {
 		conditions = append(conditions, "unsettled")
 	}
-	if len(w.events) == 0 && (w.perPayer != noPayerLimit || w.sponsorBalance != ample || !w.fifo && !w.inVault()) {
+	if len(w.events) == 0 && (w.perPayer != noPayerLimit || !w.wealthy() || !w.fifo && !w.inVault()) {
 		conditions = append(conditions, "payments") // validators may refuse what they cannot settle
 	}
 	if len(w.events) > 0 {

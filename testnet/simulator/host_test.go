@@ -9,19 +9,25 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/testnet"
+	dto "github.com/prometheus/client_model/go"
 )
 
 // host is a machine with a peer, a disk and a chain node.
 type host struct {
-	name    string
-	role    p2p.Role
-	account *ecdsa.PrivateKey // a validator's sponsor
-	wallet  *wallet           // nil unless it is a client
-	disk    *disk
-	node    atomic.Pointer[nodeState]
+	name     string
+	role     p2p.Role
+	account  *ecdsa.PrivateKey // a validator's sponsor
+	wallet   *wallet           // nil unless it is a client
+	disk     *disk
+	node     atomic.Pointer[nodeState]
+	original *host          // the validator of which it is a clone, or nil
+	signs    wake.Broadcast // a validator has asked its signer for a signature
+	accepts  wake.Broadcast // a wallet has accepted a payment at CERTIFIED
 
 	// Events hold these while they use the host, its chain node and its link.
 	operating, nodeInUse, linkInUse chan struct{}
@@ -29,12 +35,17 @@ type host struct {
 	current atomic.Pointer[boot]
 
 	// These fields are guarded by world.mu.
-	boots      []*boot
-	voteKey    ed25519.PrivateKey // for the next boot
-	skew       time.Duration      // for the next boot
-	impaired   spans
-	dishonest  bool
-	rolledBack time.Time // when its disk was last replaced by an older copy
+	boots       []*boot
+	voteKey     ed25519.PrivateKey // for the next boot
+	skew        time.Duration      // for the next boot
+	impaired    spans
+	muted       spans // times at which a validator works, but cannot get a transaction into a block
+	dishonest   bool
+	rolledBack  time.Time // when its disk was last replaced by an older copy
+	backedUp    time.Time // when that copy was made
+	signerDelay time.Duration
+	decidedAt   uint64 // a lower bound for the final block of its last vote
+	submissions []*submission
 }
 
 // boot is one run of a host's peer.
@@ -42,6 +53,7 @@ type boot struct {
 	span
 	skew    time.Duration
 	voteKey ed25519.PrivateKey
+	key     *ecdsa.PrivateKey // a wallet's
 	store   *replica.Store
 	// off is set at the power cut. The peer runs for a moment longer, but nothing that it then does may have an effect.
 	off  atomic.Bool
@@ -52,6 +64,13 @@ type boot struct {
 	users sync.WaitGroup
 	// mayExit is set by a fault after which the peer may stop with an error.
 	mayExit atomic.Bool
+
+	// These fields are guarded by world.mu. Their times are zero until the event has happened.
+	abstains  map[*epoch]time.Time // a validator has received a vote that its disk has lost
+	rivalSeen time.Time            // a wallet has received a payment that another wallet has made from its account
+	deserted  time.Time            // since when all validators of a wallet report that they cannot settle
+	awaited   map[*payment]bool    // payments that the peer has reported as CERTIFIED while they were valid
+	expiries  int                  // the number of those that it has then reported as EXPIRED
 }
 
 func (h *host) boot() *boot { return h.current.Load() }
@@ -76,7 +95,8 @@ func (w *world) host(name string) (h *host) {
 }
 
 func (w *world) newBoot(h *host) {
-	b := &boot{span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey}
+	b := &boot{span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
+	b.mayExit.Store(h.original != nil)
 	b.ctx, b.stop = context.WithCancel(w.ctx)
 	h.boots = append(h.boots, b)
 	h.current.Store(b)
@@ -137,6 +157,14 @@ func (w *world) powerOn(h *host) {
 	}
 	w.log("%s starts", h.name)
 	w.adopt(h, w.network.Peer(h.name))
+	if h.wallet != nil { // its user has been waiting
+		w.users.Go(func() {
+			w.act(h, "payment after a restart", func(ctx context.Context, c *client.Client) error {
+				_, err := c.Pay(ctx, orderOf(addressOf(w.bystanders[0]), cent))
+				return err
+			})
+		})
+	}
 }
 
 const checkRuns = "peers keep running"
@@ -170,15 +198,21 @@ func (w *world) countRefusals(p *testnet.Peer) {
 	if p.Validator == nil {
 		return
 	}
+	for _, m := range w.metric(p, "allegro_tx_rejected_total") {
+		w.locked(func() { w.result.counts["code: "+m.GetLabel()[0].GetValue()] += int(m.GetCounter().GetValue()) })
+	}
+}
+
+// metric returns the series of a peer's metric.
+func (w *world) metric(p *testnet.Peer, name string) []*dto.Metric {
 	families, err := p.Registry.Gather()
 	w.must(err)
 	for _, f := range families {
-		if f.GetName() == "allegro_tx_rejected_total" {
-			for _, m := range f.GetMetric() {
-				w.locked(func() { w.result.counts["code: "+m.GetLabel()[0].GetValue()] += int(m.GetCounter().GetValue()) })
-			}
+		if f.GetName() == name {
+			return f.GetMetric()
 		}
 	}
+	return nil
 }
 
 // hold acquires a semaphore, unless the run ends first.
@@ -194,10 +228,19 @@ func (w *world) hold(semaphore chan struct{}) bool {
 // impair calls fault while some hosts count as impaired. They stay so until their retries, whose delay doubles up to
 // ten seconds, can have noticed the end of the fault.
 func (w *world) impair(fault func(), hosts ...*host) {
+	w.during(fault, hosts, func(h *host) *spans { return &h.impaired })
+}
+
+// mute is like impair for a fault that only keeps validators from settling.
+func (w *world) mute(fault func(), hosts ...*host) {
+	w.during(fault, hosts, func(h *host) *spans { return &h.muted })
+}
+
+func (w *world) during(fault func(), hosts []*host, periods func(*host) *spans) {
 	var opened []*span
 	w.locked(func() {
 		for _, h := range hosts {
-			opened = append(opened, h.impaired.open())
+			opened = append(opened, periods(h).open())
 		}
 	})
 	fault()
@@ -219,5 +262,15 @@ func (w *world) operate(h *host, fault func()) {
 	}
 }
 
-// sound reports whether a host was honest and free of faults during a period. mu must be held.
-func (h *host) sound(from, to time.Time) bool { return !h.dishonest && !h.impaired.touch(from, to) }
+// The methods below require mu.
+
+// sound reports whether a host was honest and free of faults during a period.
+func (h *host) sound(from, to time.Time) bool { return h.awake(from, to) && !h.muted.touch(from, to) }
+
+// awake is like sound, but a validator may have been unable to settle.
+func (h *host) awake(from, to time.Time) bool { return !h.dishonest && !h.impaired.touch(from, to) }
+
+// ran reports whether a host had power at any time during a period.
+func (h *host) ran(from, to time.Time) bool {
+	return slices.ContainsFunc(h.boots, func(b *boot) bool { return spans{&b.span}.touch(from.Add(-time.Nanosecond), to) })
+}

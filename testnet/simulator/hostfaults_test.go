@@ -5,14 +5,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
-// crash cuts a host's power, in half of the cases while it waits for its disk.
+// crash cuts a host's power, often at a moment at which that is likely to lose something.
 func crash(w *world, e event, d dice) {
 	h := w.host(e.target)
 	w.operate(h, func() {
-		if d.chance(50) {
+		switch n := d.IntN(10); {
+		case n < 4:
 			syncing, latency := h.disk.syncing.Next(), between(d, time.Millisecond, 3*w.roundTrip)
 			w.delaySyncs(h, latency)
 			select {
@@ -21,6 +23,10 @@ func crash(w *world, e event, d dice) {
 				w.sleep(between(d, latency/2, latency+latency/4))
 			case <-time.After(5 * time.Second):
 			}
+		case n < 7 && h.wallet != nil:
+			awaitAcceptance(&h.accepts)
+		case n < 7:
+			w.delaySigner(h, time.Second)
 		}
 		w.cutPower(h, func() { h.disk.crash(pick(d, 0, 0, 50), d) })
 		w.sleep(e.length)
@@ -30,10 +36,11 @@ func crash(w *world, e event, d dice) {
 
 // crashAllValidators leaves the payees alone with the payments that they have accepted.
 func crashAllValidators(w *world, e event, d dice) {
-	w.awaitAcceptance()
+	awaitAcceptance(&w.payments.accepted)
 	var crashes sync.WaitGroup
 	length := max(e.length, pick(d, 0, time.Duration(w.defaultLife)*time.Second))
 	for _, h := range w.honest(p2p.RoleValidator) {
+		length := length + pick(d, 0, 0, 6*time.Second)
 		crashes.Go(func() {
 			w.operate(h, func() {
 				w.powerOff(h)
@@ -46,9 +53,9 @@ func crashAllValidators(w *world, e event, d dice) {
 }
 
 // awaitAcceptance waits a few seconds for the moment at which a payee accepts a payment at CERTIFIED.
-func (w *world) awaitAcceptance() {
+func awaitAcceptance(accepts *wake.Broadcast) {
 	select {
-	case <-w.payments.accepted.Next():
+	case <-accepts.Next():
 	case <-time.After(10 * time.Second):
 	}
 }
@@ -101,9 +108,12 @@ func (w *world) delaySyncs(h *host, latency time.Duration) {
 }
 
 // fullDisk fills a disk. The operator then frees space and restarts the peer, as the runbook says.
-func fullDisk(w *world, e event, _ dice) {
+func fullDisk(w *world, e event, d dice) {
 	h := w.host(e.target)
 	w.operate(h, func() {
+		if h.role == p2p.RoleValidator && d.chance(50) {
+			w.delaySigner(h, 3*time.Second)
+		}
 		h.boot().mayExit.Store(true)
 		h.disk.degrade(0, true)
 		w.sleep(e.length)
@@ -115,14 +125,14 @@ func fullDisk(w *world, e event, _ dice) {
 // rolledBackDisk restores a backup. A validator may then stop voting, so it must be among the tolerated faults.
 func rolledBackDisk(w *world, e event, d dice) {
 	h := w.host(e.target)
-	backup := h.disk.backup(0, d)
+	backup, backedUp := h.disk.backup(0, d), time.Now()
 	w.sleep(e.length)
 	w.operate(h, func() {
 		w.cutPower(h, func() {
 			w.locked(func() {
 				if h.role != p2p.RoleValidator || w.tolerates(h) {
 					h.disk.restore(backup)
-					h.rolledBack = time.Now()
+					h.rolledBack, h.backedUp, h.decidedAt = time.Now(), backedUp, 0
 					w.result.counts["restored backups"]++
 				} else {
 					h.disk.crash(0, d)

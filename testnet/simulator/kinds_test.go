@@ -1,6 +1,10 @@
 package simulator
 
-import "github.com/allegro-p2p/allegro/fastpay"
+import (
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+)
 
 // kind is a kind of event.
 type kind struct {
@@ -16,6 +20,8 @@ type kind struct {
 // Names of the kinds that the setup or a checker refers to.
 const (
 	kindPruning   = "pruning nodes"
+	kindForeigner = "payer in another token"
+	kindEmptied   = "empty sponsors"
 	kindCorrupted = "dishonest validator"
 )
 
@@ -30,27 +36,33 @@ var kinds = []kind{
 	{"hanging disk", 8, 2, (*plan).peers, nil, hangingDisk},
 	{"full disk", 8, 2, (*plan).peers, nil, fullDisk},
 	{"rolled-back disk", 12, 2, (*plan).peers, nil, rolledBackDisk},
+	{"cloned validator", 4, 1, (*plan).validators, nil, clonedValidator},
+	{"second wallet", 6, 1, (*plan).walletNames, nil, secondWallet},
 
 	{"lagging node", 12, 2, (*plan).peers, nil, nodeFault(lagging)},
 	{"stuck node", 8, 2, (*plan).peers, nil, nodeFault(stuck)},
+	{"rewound node", 5, 1, (*plan).validators, nil, rewoundNode},
 	{"failing node", 10, 2, (*plan).peers, nil, nodeFault(failing)},
 	{"hanging node", 6, 2, (*plan).peers, nil, nodeFault(hanging)},
 	{"node that drops transactions", 10, 3, (*plan).validators, nil, nodeFault(dropping)},
-	{"nodes that refuse transactions", 10, 1, nil, nil, validatorsCannotSubmit},
+	{"nodes that refuse transactions", 15, 1, nil, nil, validatorsCannotSubmit},
 	{kindPruning, 5, 1, nil, nil, func(*world, event, dice) {}}, // it only configures the chain
 
+	{"halted chain", 6, 1, nil, nil, haltedChain},
 	{"contested blocks", 12, 2, nil, (*plan).hasPolicies, contestedBlocks},
-	{"empty sponsors", 12, 1, nil, nil, emptySponsors},
+	{kindEmptied, 12, 1, nil, nil, emptySponsors},
 	{"freeze", 10, 2, nil, (*plan).hasPolicies, freeze},
 	{"receive policy", 8, 1, nil, (*plan).hasPolicies, receivePolicy},
 	{"seizure", 6, 1, nil, (*plan).inVault, seizure},
 
 	{"exit", 15, 1, (*plan).walletNames, (*plan).inVault, exit},
-	{"committee change", 10, 1, nil, nil, func(w *world, _ event, d dice) { w.changeCommittee(d, d.chance(50)) }},
+	{"committee change", 12, 1, nil, nil, func(w *world, _ event, d dice) { w.changeCommittee(d, d.chance(50)) }},
 	{"key rotation", 5, 1, nil, nil, keyRotation},
 
 	{"dishonest payer", 50, 2, nil, nil, dishonestPayer},
 	{"payer outside the protocol", 20, 2, nil, nil, strayingPayer},
+	{kindForeigner, 8, 1, nil, (*plan).inAccounts, foreignPayer},
+	{"flood of payments", 8, 1, nil, func(p *plan) bool { return p.inVault() && p.blockTime >= 3*time.Second }, flood},
 	{"forger", 20, 1, nil, nil, forger},
 	{kindCorrupted, 55, 2, (*plan).validators, (*plan).toleratesFaults, dishonestValidator},
 	{"dishonest former committee", 6, 1, nil, nil, formerCommittee},

@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -16,21 +17,30 @@ import (
 
 // ledger is the reference for the chain's state. It is built from logs, and shares no code with the peers' followers.
 type ledger struct {
-	times   []uint64 // of the blocks, by height
-	outside map[holding]int64
-	inside  map[common.Address]int64 // in the vault
-	lanes   map[common.Address][]slotUse
+	times    []uint64 // of the blocks, by height
+	balances map[holding]int64
+	outflows map[holding][]outflow
+	lanes    map[common.Address][]slotUse
 	// moves are the executed payments and the ordinary transfers with a memo.
 	moves    []*move
 	executed map[fastpay.ID]*move
-	// approvals holds the last transfer with a memo from each sponsor.
-	approvals map[common.Address]approval
+	// approvals holds the proposal that each sponsor has approved last, and elects is set if the newest block has any.
+	approvals map[approver]common.Hash
+	elects    bool
 	appointed map[common.Hash]uint64 // the height at which the vault registered each committee
 	// states records when an account was frozen, refused transfers, had a pending exit, or had no fee token.
 	states map[state]*spans
 }
 
+// holding is an account's balance of a token. For a balance in the vault, token is [inside].
 type holding struct{ token, owner common.Address }
+
+var inside common.Address
+
+type outflow struct {
+	at    time.Time
+	units int64
+}
 
 // slotUse is the transaction that used a slot of a lane.
 type slotUse struct {
@@ -46,11 +56,6 @@ type move struct {
 	height   uint64
 }
 
-type approval struct {
-	proposal common.Hash
-	time     uint64
-}
-
 type state struct {
 	account common.Address
 	name    string
@@ -63,17 +68,40 @@ const (
 	penniless = "has no fee token"
 	strayed   = "acts outside the protocol"
 	unbacked  = "holds less than it owes"
+	floods    = "floods the network"
+	forgoes   = "refuses its fees" // which must not delay any payment
 )
 
 func newLedger() ledger {
 	return ledger{
-		times: []uint64{chainNow()}, outside: make(map[holding]int64), inside: make(map[common.Address]int64),
+		times: []uint64{chainNow()}, balances: make(map[holding]int64), outflows: make(map[holding][]outflow),
 		lanes: make(map[common.Address][]slotUse), executed: make(map[fastpay.ID]*move), states: make(map[state]*spans),
-		approvals: make(map[common.Address]approval), appointed: make(map[common.Hash]uint64),
+		approvals: make(map[approver]common.Hash), appointed: make(map[common.Hash]uint64),
 	}
 }
 
 func (l *ledger) height() uint64 { return uint64(len(l.times) - 1) }
+
+// heightAt returns the newest block that existed before a time.
+func (l *ledger) heightAt(t time.Time) uint64 {
+	n, _ := slices.BinarySearch(l.times, uint64(t.Unix()))
+	return uint64(max(n, 1) - 1)
+}
+
+func (l *ledger) debit(h holding, units int64) {
+	l.balances[h] -= units
+	l.outflows[h] = append(l.outflows[h], outflow{time.Now(), units})
+}
+
+// disturbed reports whether any account was in a state that can delay payments during a period.
+func (l *ledger) disturbed(from, to time.Time) bool {
+	for s, periods := range l.states {
+		if s.name != forgoes && periods.touch(from, to) {
+			return true
+		}
+	}
+	return false
+}
 
 func (l *ledger) nonce(account common.Address) uint64 { return uint64(len(l.lanes[account])) }
 
@@ -90,17 +118,43 @@ func (w *world) finalHeight() uint64 { return w.chain.height() - min(w.chain.hei
 
 func (w *world) finalTime() uint64 { return w.chain.times[w.finalHeight()] }
 
-// balance returns the money with which an account can pay.
-func (w *world) balance(account common.Address) int64 {
-	if w.inVault() {
-		return w.chain.inside[account]
+// assetOf returns the token in which an account pays.
+func (w *world) assetOf(account common.Address) common.Address {
+	if w.names[account] == "foreigner" {
+		return otherAsset
 	}
-	return w.chain.outside[holding{testnet.Asset, account}]
+	return testnet.Asset
+}
+
+// funds returns the holding with which an account pays.
+func (w *world) funds(account common.Address) holding {
+	if w.inVault() {
+		return holding{inside, account}
+	}
+	return holding{w.assetOf(account), account}
+}
+
+func (w *world) balance(account common.Address) int64 { return w.chain.balances[w.funds(account)] }
+
+// mostSince returns an upper bound for a balance at all blocks since a time.
+func (w *world) mostSince(h holding, since time.Time) int64 {
+	most := w.chain.balances[h]
+	for _, out := range w.chain.outflows[h] {
+		if !out.at.Before(since) {
+			most += out.units
+		}
+	}
+	return most
+}
+
+// slotFreeAt reports whether a slot of an account's lane was unused at a time.
+func (w *world) slotFreeAt(account common.Address, seq uint64, t time.Time) bool {
+	return seq >= w.chain.nonce(account) || w.chain.lanes[account][seq].at.After(t)
 }
 
 // readBalance reads the same balance from the chain's state.
 func (w *world) readBalance(account common.Address) (int64, error) {
-	call := invoke(testnet.Asset, "balanceOf(address)", word(account))
+	call := invoke(w.assetOf(account), "balanceOf(address)", word(account))
 	if w.inVault() {
 		call = invoke(w.vault(), "accounts(address,address)", word(testnet.Asset), word(account))
 	}
@@ -112,7 +166,7 @@ func (w *world) readBalance(account common.Address) (int64, error) {
 }
 
 func (w *world) laneOf(account common.Address) fastpay.Lane {
-	return fastpay.Lane{ChainID: w.rules.ChainID(), Asset: testnet.Asset, Sender: account}
+	return fastpay.Lane{ChainID: w.rules.ChainID(), Asset: w.assetOf(account), Sender: account}
 }
 
 func (w *world) setState(account common.Address, name string, on bool) {
@@ -150,6 +204,10 @@ func (w *world) readBlocks() error {
 			w.readTransaction(logs[:n])
 			logs = logs[n:]
 		}
+		if w.chain.elects {
+			w.chain.elects = false
+			w.elect()
+		}
 	}
 	for _, h := range w.order {
 		if h.account != nil {
@@ -157,7 +215,7 @@ func (w *world) readBlocks() error {
 		}
 	}
 	if w.inVault() {
-		w.setState(w.vault(), unbacked, w.chain.outside[holding{testnet.Asset, w.vault()}] < w.owed())
+		w.setState(w.vault(), unbacked, w.chain.balances[holding{testnet.Asset, w.vault()}] < w.owed())
 	}
 	w.news.Notify()
 	return nil
@@ -165,8 +223,10 @@ func (w *world) readBlocks() error {
 
 // owed returns the sum of the balances in the vault.
 func (w *world) owed() (sum int64) {
-	for _, units := range w.chain.inside {
-		sum += units
+	for h, units := range w.chain.balances {
+		if h.token == inside {
+			sum += units
+		}
 	}
 	return sum
 }
@@ -190,6 +250,7 @@ func (w *world) readTransaction(logs []types.Log) {
 	var (
 		laneUser common.Address
 		moved    *move
+		memos    int
 	)
 	for _, l := range logs {
 		address := func(i int) common.Address { return common.BytesToAddress(l.Topics[i][:]) }
@@ -198,12 +259,15 @@ func (w *world) readTransaction(logs []types.Log) {
 		}
 		switch l.Topics[0] {
 		case topicTransfer:
-			w.chain.outside[holding{l.Address, address(1)}] -= data(0)
-			w.chain.outside[holding{l.Address, address(2)}] += data(0)
+			w.chain.debit(holding{l.Address, address(1)}, data(0))
+			w.chain.balances[holding{l.Address, address(2)}] += data(0)
 		case topicMemo:
 			if h := w.hosts[w.names[address(1)]]; h != nil && h.account != nil {
-				w.chain.approvals[address(1)] = approval{l.Topics[3], chainNow()}
-			} else if l.Address == testnet.Asset && address(1) != w.vault() {
+				if data(0) > 0 {
+					w.chain.approvals[approver{address(2), address(1)}], w.chain.elects = l.Topics[3], true
+				}
+			} else if l.Address == w.assetOf(address(1)) && address(1) != w.vault() {
+				memos++
 				moved = &move{id: l.Topics[3], from: address(1), to: address(2), amount: uint64(data(0)), height: l.BlockNumber}
 				w.chain.moves = append(w.chain.moves, moved)
 			}
@@ -220,12 +284,16 @@ func (w *world) readTransaction(logs []types.Log) {
 		case topicBlacklist:
 			w.setState(address(3), frozen, data(0) == 1)
 		case topicReceivePolicy:
-			w.setState(address(1), refuses, data(0) == 0)
+			name := refuses
+			if h := w.hosts[w.names[address(1)]]; h != nil && h.account != nil {
+				name = forgoes
+			}
+			w.setState(address(1), name, data(0) == 0)
 		}
 	}
 	switch seq := w.chain.nonce(laneUser); {
 	case laneUser == common.Address{}:
-	case moved != nil:
+	case memos == 1:
 		w.execute(moved)
 	default:
 		w.logLocked("chain: slot %d of %s is used without a payment", seq, w.nameOf(laneUser))
@@ -237,10 +305,10 @@ func (w *world) readTransaction(logs []types.Log) {
 func (w *world) readMoved(m *move, fee int64) {
 	var nobody common.Address
 	if m.from != nobody {
-		w.chain.inside[m.from] -= int64(m.amount) + fee
+		w.chain.debit(holding{inside, m.from}, int64(m.amount)+fee)
 	}
 	if m.to != nobody {
-		w.chain.inside[m.to] += int64(m.amount)
+		w.chain.balances[holding{inside, m.to}] += int64(m.amount)
 	}
 	switch last := len(w.chain.moves) - 1; {
 	case m.id != common.Hash{}:

@@ -3,9 +3,9 @@ package simulator
 import (
 	"cmp"
 	"context"
+	"crypto/ecdsa"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -42,16 +42,16 @@ func (w *world) checkLiveness() {
 func (w *world) probe(ctx context.Context, h *host, c *client.Client, id *fastpay.ID) string {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	var excused bool
-	if w.locked(func() { excused = w.cannotPay(h) }); excused {
+	var excused, sole bool
+	if w.locked(func() { excused, sole = w.cannotPay(h), h.soleWriter() }); excused {
 		return ""
 	}
 	var err error
 	if *id == (fastpay.ID{}) {
 		*id, err = c.Pay(ctx, orderOf(addressOf(w.bystanders[1]), 1))
 	}
-	if errors.Is(err, client.ErrRival) && !h.rolledBack.IsZero() {
-		w.must(c.Resume(h.wallet.address)) // the other wallet is this one before the backup was restored
+	if errors.Is(err, client.ErrRival) && !sole {
+		w.must(c.Resume(h.wallet.address)) // the other wallet has stopped, or is this one before a backup was restored
 	}
 	if err != nil {
 		return fmt.Sprintf("%s cannot pay: %v", h.name, err)
@@ -77,14 +77,17 @@ func (w *world) cannotPay(h *host) bool {
 		}
 	}
 	return funds < 10*cent || w.chain.periods(account, exiting).cover(now, now) ||
-		uint64(len(w.payments.bySender[account])) >= w.perPayer
+		uint64(len(w.payments.bySender[account])) >= w.perPayer || w.budget > 0 || w.fees && h.wallet.frugal
 }
 
 // checkPromptness checks the speed of payments at times when nothing prevented it.
 func (w *world) checkPromptness() {
 	w.locked(func() {
 		for _, p := range w.payments.all {
-			if w.sponsorBalance != ample || p.forged || w.mayBeVoid(p) {
+			if w.wasWronglyRejected(p) {
+				w.failLocked(checkStages, "%s was REJECTED, although no honest validator has refused it", w.describe(p))
+			}
+			if !w.wealthy() || p.forged || w.mayBeVoid(p) || w.isFlooded(p.seen, timeOf(p.ValidBefore)) {
 				continue
 			}
 			if problem := cmp.Or(w.slowCertification(p), w.slowSettlement(p)); problem != "" {
@@ -94,27 +97,33 @@ func (w *world) checkPromptness() {
 	})
 }
 
+// wasWronglyRejected reports whether a payer has reported a payment as REJECTED that a sound quorum has voted for.
+func (w *world) wasWronglyRejected(p *payment) bool {
+	return isBefore(p.rejected, timeOf(p.ValidBefore-w.minSettle).Add(-2*time.Second)) && len(w.epochs) == 1 && isQuorum(p.epoch.committee, func(i int) bool {
+		h := p.epoch.members[i]
+		return p.votes[i] != nil && h.awake(p.seen.Add(-w.viewLag()), latest(p.rejected, p.holders[i][h]))
+	})
+}
+
+// isFlooded reports whether a flood may have delayed payments during a period.
+func (w *world) isFlooded(from, to time.Time) bool {
+	return slices.ContainsFunc(w.accomplices, func(key *ecdsa.PrivateKey) bool { return w.chain.periods(addressOf(key), floods).touch(from, to) })
+}
+
 // slowCertification describes how an honest payment on a calm network has failed to get its QC, or returns "".
 func (w *world) slowCertification(p *payment) string {
 	payer, from, due := w.hosts[w.names[p.Sender]], p.seen.Add(-w.viewLag()), p.seen.Add(10*time.Second+w.blocks(3))
 	switch {
-	case payer == nil || !payer.rolledBack.IsZero() || !w.calm(from, due) || due.After(time.Now()):
+	case !w.isHonestPayment(p) || !w.calm(from, due) || due.After(time.Now()):
 	case w.perPayer != noPayerLimit || len(w.epochs) > 1 || !w.fifo && !w.inVault() && len(w.ancestors(p, w.pendingAt(from))) > 1:
-	case slices.ContainsFunc(slices.Collect(maps.Values(w.chain.states)), func(s *spans) bool { return s.touch(from, due) }):
+	case w.chain.disturbed(from, due):
 	case slices.ContainsFunc(w.ancestors(p, w.pendingAt(from))[1:], func(a *payment) bool { return a.seen.Before(from) && !w.calm(a.seen, from) }):
-	case p.rejected:
+	case !p.rejected.IsZero():
 		return "was REJECTED on a calm network"
 	case w.chain.executed[p.id] == nil && p.proved[payer].IsZero(), p.proved[payer].After(due):
 		return "had no QC after " + due.Sub(p.seen).String() + " on a calm network"
 	}
 	return ""
-}
-
-// pendingAt returns a function that reports whether a payment's slot was unused at a time.
-func (w *world) pendingAt(t time.Time) func(*payment) bool {
-	return func(p *payment) bool {
-		return p.Seq >= w.chain.nonce(p.Sender) || w.chain.lanes[p.Sender][p.Seq].at.After(t)
-	}
 }
 
 // slowSettlement describes how validators without faults have delayed a payment that waited for nothing else, or returns

@@ -15,10 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
-const (
-	checkMessages   = "messages arrive in order, unchanged, until acknowledged"
-	checkAcceptance = "payees follow their policy"
-)
+const checkMessages = "messages arrive in order, unchanged, until acknowledged"
 
 // inbox records the messages that a wallet has delivered to its user's program.
 type inbox struct {
@@ -119,7 +116,7 @@ func (r *receiver) check(box *inbox, id fastpay.ID, doc *orders.Document, m orde
 	if p := w.payments.byID[id]; p != nil && doc.Transfer == nil {
 		w.checkStage(r.host, p, doc.Stage)
 		if doc.Kind == orders.KindAccepted {
-			r.checkAcceptance(p, doc.Stage, r.trueTime(m.At))
+			w.checkAcceptance(r.host, p, doc.Stage, r.trueTime(m.At))
 		}
 	}
 }
@@ -132,51 +129,6 @@ func (r *receiver) trueTime(at time.Time) time.Time {
 		}
 	}
 	return time.Now()
-}
-
-// checkAcceptance checks a wallet's decision against its policy, and records an acceptance at CERTIFIED.
-func (r *receiver) checkAcceptance(p *payment, stage fastpay.Stage, at time.Time) {
-	w, policy := r.world, r.host.wallet.policy
-	var problem string
-	switch executed := stage.Executed(); {
-	case policy == "finalized" && stage != fastpay.StageFinalized, policy == "default" && !w.inVault() && !executed:
-		problem = "its policy requires a later stage"
-	case executed:
-		return
-	case p.ValidBefore > p.epoch.end:
-		problem = "it outlives its epoch"
-	case policy == "limited" && w.outstanding(p)+p.Amount.Uint64() > limitedTotal:
-		problem = "it exceeds the limit"
-	case policy == "limited" && p.Seq > w.chain.nonce(p.Sender):
-		problem = "it exceeds max_depth"
-	case r.host.sound(at, at) && timeOf(p.ValidBefore).Sub(at) < leastMargin(policy, p):
-		problem = "too little time remains to settle it alone"
-	}
-	if problem != "" {
-		w.failLocked(checkAcceptance, "%s has accepted %s at %s, although %s", r.host.name, w.describe(p), stage, problem)
-	}
-	p.accepted = at
-	w.result.counts["payments accepted at CERTIFIED"]++
-	w.payments.accepted.Notify()
-}
-
-// outstanding returns the amount that a payment's payee has accepted and the chain can still execute.
-func (w *world) outstanding(p *payment) (sum uint64) {
-	for _, other := range w.payments.all {
-		if other != p && other.Recipient == p.Recipient && other.accepted.After(w.hosts[w.names[p.Recipient]].rolledBack) &&
-			!other.accepted.After(p.seen) && w.isPending(other) && !other.ended[w.hosts[w.names[p.Recipient]]] {
-			sum += other.Amount.Uint64()
-		}
-	}
-	return sum
-}
-
-// leastMargin returns the time that a policy requires between the acceptance of a payment and its expiry.
-func leastMargin(policy string, p *payment) time.Duration {
-	if policy == "default" {
-		return time.Minute + time.Duration(p.Amount.Uint64()/dollar)*10*time.Second
-	}
-	return 10 * time.Second
 }
 
 // checkMessages checks that each message of each order is acknowledged in the end.

@@ -2,7 +2,9 @@ package simulator
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -14,8 +16,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common/hexutil"
-	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/rpc"
 )
 
@@ -23,12 +25,15 @@ import (
 type nodeMode int
 
 const (
-	lagging  nodeMode = iota // it is some blocks behind
-	stuck                    // it stays at one block
-	failing                  // it answers with an HTTP error
-	hanging                  // it does not answer
-	dropping                 // it accepts transactions and discards them
-	refusing                 // it refuses transactions
+	healthy  nodeMode = iota
+	lagging           // it is some blocks behind
+	stuck             // it stays at one block
+	rewound           // it was restored from a snapshot, and stays at an earlier block
+	failing           // it answers with an HTTP error
+	hanging           // it does not answer
+	dropping          // it accepts transactions and discards them
+	refusing          // it refuses transactions
+	choosy            // it refuses some transactions
 )
 
 // nodeState is the current fault of a chain node.
@@ -65,26 +70,27 @@ type rpcCall struct {
 	Params  []json.RawMessage `json:"params"`
 }
 
+const sendMethod = "eth_sendRawTransaction"
+
 func (n *node) ServeHTTP(out http.ResponseWriter, r *http.Request) {
-	switch state := n.host.node.Load(); {
-	case n.boot.off.Load(), state != nil && state.mode == failing:
+	body, err := io.ReadAll(r.Body)
+	n.world.must(err)
+	switch state := cmp.Or(n.host.node.Load(), &nodeState{mode: healthy}); {
+	case n.boot.off.Load(), state.mode == failing:
 		http.Error(out, "<html>bad gateway</html>", http.StatusBadGateway)
-	case state == nil:
-		n.next.ServeHTTP(out, r)
 	case state.mode == hanging:
 		<-r.Context().Done()
 		http.Error(out, "timeout", http.StatusGatewayTimeout)
+	case state.mode == healthy && !bytes.Contains(body, []byte(sendMethod)):
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		n.next.ServeHTTP(out, r)
 	default:
-		n.world.must(n.serveCalls(state, out, r))
+		n.world.must(n.serveCalls(state, out, body))
 	}
 }
 
 // serveCalls answers a single call or a batch, call by call.
-func (n *node) serveCalls(state *nodeState, out http.ResponseWriter, r *http.Request) error {
-	body, err := io.ReadAll(r.Body)
-	if err != nil {
-		return err
-	}
+func (n *node) serveCalls(state *nodeState, out http.ResponseWriter, body []byte) (err error) {
 	batch := bytes.HasPrefix(body, []byte("["))
 	if !batch {
 		body = slices.Concat([]byte("["), body, []byte("]"))
@@ -93,9 +99,16 @@ func (n *node) serveCalls(state *nodeState, out http.ResponseWriter, r *http.Req
 	if err := json.Unmarshal(body, &calls); err != nil {
 		return err
 	}
+	var request int
+	n.world.locked(func() { n.world.requests++; request = n.world.requests })
 	answers := make([]any, len(calls))
 	for i, call := range calls {
-		if answers[i], err = n.answer(state, call); err != nil {
+		if call.Method == sendMethod {
+			answers[i], err = n.send(state, call, request)
+		} else {
+			answers[i], err = n.forward(state, call)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -106,21 +119,46 @@ func (n *node) serveCalls(state *nodeState, out http.ResponseWriter, r *http.Req
 	return json.NewEncoder(out).Encode(answers[0])
 }
 
-func (n *node) answer(state *nodeState, call rpcCall) (any, error) {
-	reply := func(field string, value any) map[string]any {
-		return map[string]any{"jsonrpc": "2.0", "id": call.ID, field: value}
+// send answers a call that submits a transaction, and records it.
+func (n *node) send(state *nodeState, call rpcCall, request int) (answer map[string]any, err error) {
+	var raw hexutil.Bytes
+	if err := json.Unmarshal(call.Params[0], &raw); err != nil {
+		return nil, err
 	}
-	discards := state.mode == dropping || state.mode == stuck
-	switch sends := call.Method == "eth_sendRawTransaction"; {
-	case sends && (state.mode == refusing || discards && n.world.fifo && !n.world.inVault()): // fifo = true rules out losses
-		return reply("error", map[string]any{"code": -32003, "message": "txpool is full"}), nil
-	case sends && discards:
-		var raw hexutil.Bytes
-		err := json.Unmarshal(call.Params[0], &raw)
-		return reply("result", crypto.Keccak256Hash(raw)), err
-	case state.mode == lagging:
+	tx, err := tx76.Decode(raw)
+	if err != nil {
+		return nil, err
+	}
+	w, hash := n.world, tx.Hash()
+	answer = map[string]any{"jsonrpc": "2.0", "id": call.ID}
+	switch discards := state.mode == dropping || state.mode == stuck || state.mode == rewound; {
+	case state.mode == refusing, discards && !w.mayLoseTransactions(), state.mode == choosy && (uint64(hash[0])+n.chain.Height())%3 == 0:
+		answer["error"] = map[string]any{"code": -32003, "message": "txpool is full"}
+	case discards:
+		answer["result"] = hash
+	default:
+		reply, err := n.forward(state, call)
+		if err := errors.Join(err, json.Unmarshal(reply, &answer)); err != nil {
+			return nil, err
+		}
+		answer["id"] = call.ID
+	}
+	w.locked(func() {
+		w.recordSubmission(&submission{host: n.host, boot: n.boot, request: request, accepted: answer["error"] == nil}, tx)
+	})
+	return answer, nil
+}
+
+// mayLoseTransactions reports whether a node may accept a transaction and then lose it, which fifo = true rules out in
+// ordinary accounts.
+func (p *plan) mayLoseTransactions() bool { return !p.fifo || p.inVault() }
+
+// forward passes a call on to the chain, for the block at which the node is.
+func (n *node) forward(state *nodeState, call rpcCall) (json.RawMessage, error) {
+	switch state.mode {
+	case lagging:
 		n.resolveTags(call.Params, max(state.height, n.chain.Height()-min(state.lag, n.chain.Height())))
-	case state.mode == stuck:
+	case stuck, rewound:
 		n.resolveTags(call.Params, state.height)
 	}
 	body, err := json.Marshal(call)
@@ -130,7 +168,7 @@ func (n *node) answer(state *nodeState, call rpcCall) (any, error) {
 	request, recorder := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(body)), httptest.NewRecorder()
 	request.Header.Set("Content-Type", "application/json")
 	n.next.ServeHTTP(recorder, request)
-	return json.RawMessage(recorder.Body.Bytes()), nil
+	return recorder.Body.Bytes(), nil
 }
 
 // resolveTags replaces the block tags among parameters by the numbers that they have at a node with the given height.
@@ -156,7 +194,11 @@ func (w *world) breakNode(h *host, mode nodeMode, lag uint64, length time.Durati
 		return
 	}
 	defer func() { <-h.nodeInUse }()
-	w.impair(func() {
+	during := w.impair
+	if mode == dropping && w.mayLoseTransactions() {
+		during = w.mute
+	}
+	during(func() {
 		h.node.Store(&nodeState{mode, w.network.Chain.Height(), lag})
 		w.sleep(length)
 		h.node.Store(nil)
@@ -166,9 +208,25 @@ func (w *world) breakNode(h *host, mode nodeMode, lag uint64, length time.Durati
 // validatorsCannotSubmit lets the validators vote while none of them can settle.
 func validatorsCannotSubmit(w *world, e event, d dice) {
 	var faults sync.WaitGroup
-	mode, length := pick(d, dropping, refusing), max(e.length, pick(d, 0, time.Duration(w.maxLife)*time.Second))
+	mode, length := pick(d, dropping, dropping, refusing, choosy), max(e.length, pick(d, 0, time.Duration(w.maxLife)*time.Second))
 	for _, h := range w.honest(p2p.RoleValidator) {
 		faults.Go(func() { w.breakNode(h, mode, 0, length) })
 	}
 	faults.Wait()
+}
+
+// rewoundNode restarts a validator with a node that is behind the blocks that it has seen.
+func rewoundNode(w *world, e event, _ dice) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		if !w.hold(h.nodeInUse) {
+			return
+		}
+		defer func() { <-h.nodeInUse }()
+		w.powerOff(h)
+		w.locked(func() { h.node.Store(&nodeState{mode: rewound, height: max(h.decidedAt+w.finalityLag, 2) - 1}) })
+		w.powerOn(h)
+		w.sleep(e.length)
+		h.node.Store(nil)
+	})
 }

@@ -1,9 +1,11 @@
 package simulator
 
 import (
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 )
 
 // sighting is the state of a payment at a peer.
@@ -17,7 +19,7 @@ type sighting struct {
 
 // observe records and checks everything that appears on a peer's Board, until the peer loses power.
 func (w *world) observe(h *host, b *boot) {
-	for version := uint64(0); ; {
+	for version, restored := uint64(0), true; ; restored = false {
 		var (
 			changed    = b.peer.Replica.Changed()
 			sightings  []sighting
@@ -35,10 +37,15 @@ func (w *world) observe(h *host, b *boot) {
 		if b.off.Load() {
 			return
 		}
+		deserted := h.wallet != nil && isDeserted(b.peer.Node.Members(committees[len(committees)-1].ID()))
 		w.locked(func() {
 			for _, s := range sightings {
-				w.recordSighting(h, s)
+				w.recordSighting(h, s, restored)
 			}
+			if restored {
+				w.checkStoredQCs(h, sightings)
+			}
+			b.deserted = heldSince(b.deserted, deserted)
 			w.checkCommittees(h, committees)
 			w.checkConvictions(h, evidence)
 		})
@@ -56,8 +63,24 @@ func (w *world) observe(h *host, b *boot) {
 	}
 }
 
-// recordSighting requires mu.
-func (w *world) recordSighting(h *host, s sighting) {
+// isDeserted reports whether all validators are connected and report that they cannot settle.
+func isDeserted(members []p2p.MemberInfo) bool {
+	return !slices.ContainsFunc(members, func(m p2p.MemberInfo) bool { return !m.Reached() || !slices.Contains(m.Lacks, p2p.LackFees) })
+}
+
+// heldSince updates the time since which a condition has held. It is zero while the condition does not hold.
+func heldSince(t time.Time, holds bool) time.Time {
+	switch {
+	case !holds:
+		return time.Time{}
+	case t.IsZero():
+		return time.Now()
+	}
+	return t
+}
+
+// recordSighting records the state of a payment, which the peer may have restored from its disk. mu must be held.
+func (w *world) recordSighting(h *host, s sighting, restored bool) {
 	if w.payments.malformed[s.tx.ID()] {
 		w.failLocked(checkValid, "%s holds the malformed payment %s", h.name, short(s.tx.ID()))
 		return
@@ -67,6 +90,9 @@ func (w *world) recordSighting(h *host, s sighting) {
 		if w.payments.drafts[id].IsZero() {
 			w.payments.drafts[id] = time.Now()
 			w.logLocked("%s signs %s", h.name, short(id))
+			if !restored {
+				w.checkDraft(h, s.tx)
+			}
 		}
 		return
 	}
@@ -78,12 +104,19 @@ func (w *world) recordSighting(h *host, s sighting) {
 		p.proved[h] = time.Now()
 		w.checkQC(h, p, s.qc)
 	}
-	p.ended[h] = s.stage.BadEnd()
+	p.ended[h] = heldSince(p.ended[h], s.stage.BadEnd())
 	w.checkStage(h, p, s.stage)
+	b := h.boot()
+	if s.stage == fastpay.StageExpired && b.awaited[p] {
+		b.expiries++
+	}
+	b.awaited[p] = (s.stage == fastpay.StageCertified || s.stage == fastpay.StageQueuedOnchain) && b.skew == 0 && (b.awaited[p] || !restored && w.isPending(p))
 	switch {
 	case payer == h:
-		p.rejected = p.rejected || s.stage == fastpay.StageRejected
-	case payer != nil:
+		if w.noteRival(h, p); s.stage == fastpay.StageRejected && p.rejected.IsZero() {
+			p.rejected = time.Now()
+		}
+	case payer != nil && !w.payments.drafts[p.id].IsZero():
 		w.checkDurable(payer, p.seen, "payment "+short(p.id))
 	}
 }

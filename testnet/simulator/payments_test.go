@@ -22,9 +22,9 @@ type payments struct {
 	// drafts holds the time at which each honest payment was signed. Dishonest participants must not learn of it before
 	// it is sent, so it is recorded only then.
 	drafts    map[fastpay.ID]time.Time
-	malformed map[fastpay.ID]bool // ids that no peer may hold
-	roots     map[signedRoot]bool // that honest validators have signed
-	accepted  wake.Broadcast      // a payee has accepted a payment at CERTIFIED
+	malformed map[fastpay.ID]bool     // ids and proposals that no peer may hold
+	roots     map[signedRoot]*signing // that honest validators have asked their signers for
+	accepted  wake.Broadcast          // a payee has accepted a payment at CERTIFIED
 }
 
 type payment struct {
@@ -40,12 +40,17 @@ type payment struct {
 	certifiable time.Time
 	// proved records since when honest peers have held its QC.
 	proved map[*host]time.Time
-	// ended records which peers have reported that it will not be executed.
-	ended map[*host]bool
-	// accepted is when its payee accepted it at CERTIFIED.
-	accepted time.Time
+	// spare holds the signers whose votes appeared when the others already formed a quorum.
+	spare map[int]bool
+	// ended records since when peers have reported that it will not be executed.
+	ended map[*host]time.Time
+	// ordered is when its payee accepted it. accepted is the same time, but only if that was at CERTIFIED.
+	ordered, accepted time.Time
+	// rejected is when its payer first reported it as REJECTED.
+	rejected    time.Time
+	submissions []*submission
 
-	rejected  bool // its payer has reported it as REJECTED
+	byRival   bool // a second wallet has signed it, and the owner has not confirmed that this wallet has stopped
 	forged    bool // its votes are from the keys of a former committee
 	submitted bool // a dishonest submitter has sent it to an ordinary account's lane
 }
@@ -53,11 +58,14 @@ type payment struct {
 func newPayments() payments {
 	return payments{
 		byID: make(map[fastpay.ID]*payment), bySender: make(map[common.Address][]*payment),
-		drafts: make(map[fastpay.ID]time.Time), malformed: make(map[fastpay.ID]bool), roots: make(map[signedRoot]bool),
+		drafts: make(map[fastpay.ID]time.Time), malformed: make(map[fastpay.ID]bool), roots: make(map[signedRoot]*signing),
 	}
 }
 
 func (p *payment) debit() int64 { return int64(p.Amount.Uint64() + p.Fee.Uint64()) }
+
+// feeRecipient returns the account that receives the fee in ordinary accounts, or zero.
+func (p *payment) feeRecipient() common.Address { return p.epoch.committee.FeeRecipient(p.Lane()) }
 
 func (p *payment) isCertifiable() bool { return !p.certifiable.IsZero() }
 
@@ -83,7 +91,7 @@ func (w *world) record(tx *fastpay.Tx, c *fastpay.Committee) *payment {
 	p := &payment{
 		Envelope: tx.Envelope(), id: tx.ID(), tx: tx, epoch: w.epochOf(c.ID()), seen: time.Now(),
 		votes: make(map[int]*fastpay.Certificate), holders: make(map[int]map[*host]time.Time), proved: make(map[*host]time.Time),
-		ended: make(map[*host]bool),
+		spare: make(map[int]bool), ended: make(map[*host]time.Time),
 	}
 	if signed := w.payments.drafts[p.id]; !signed.IsZero() {
 		p.seen = signed
@@ -120,10 +128,14 @@ func (w *world) recordVote(p *payment, vote *fastpay.Certificate, seenAt *host) 
 	signer := vote.Signer()
 	voter := p.epoch.members[signer]
 	if p.votes[signer] == nil {
+		p.spare[signer] = isQuorum(p.epoch.committee, func(i int) bool { return p.votes[i] != nil })
 		p.votes[signer], p.holders[signer] = vote, make(map[*host]time.Time)
 		if !voter.dishonest && !p.forged {
 			w.checkVote(p, vote, seenAt == voter)
 		}
+	}
+	if seenAt == voter && !p.forged {
+		w.noteLostVote(voter, p, vote)
 	}
 	if seenAt != nil && p.holders[signer][seenAt].IsZero() {
 		p.holders[signer][seenAt] = time.Now()
@@ -139,6 +151,19 @@ func (w *world) recordVote(p *payment, vote *fastpay.Certificate, seenAt *host) 
 // isPending reports whether the chain can still execute a payment.
 func (w *world) isPending(p *payment) bool {
 	return p.Seq >= w.chain.nonce(p.Sender) && p.ValidBefore > chainNow()
+}
+
+// pendingAt returns a function that reports whether a payment's slot was unused at a time.
+func (w *world) pendingAt(t time.Time) func(*payment) bool {
+	return func(p *payment) bool { return w.slotFreeAt(p.Sender, p.Seq, t) }
+}
+
+// predecessors returns the known payments that a payment reaches through prev and whose slots are unused.
+func (w *world) predecessors(p *payment) (path []*payment) {
+	for prev := w.payments.byID[p.Prev]; prev != nil && prev.Sender == p.Sender && prev.Seq >= w.chain.nonce(p.Sender); prev = w.payments.byID[prev.Prev] {
+		path = append(path, prev)
+	}
+	return path
 }
 
 // ancestors returns a payment and the known payments that it reaches through prev and parents. It does not continue

@@ -36,6 +36,7 @@ type plan struct {
 	gasInAsset                      bool   // gas is paid in the token of the payments
 	sponsorBalance                  uint64 // of each validator
 	perPayer                        uint64 // payments per hour
+	budget                          uint64 // of each validator per hour; 0 means no limit
 
 	weights    []uint64 // of the validators
 	wallets    []walletPlan
@@ -51,6 +52,7 @@ type walletPlan struct {
 	balance uint64
 	policy  string // a key of policies
 	hasGas  bool   // it holds the fee token, so it can settle payments itself
+	frugal  bool   // it pays no surcharge, and settles only one payment an hour
 }
 
 // event is a fault, a dishonest participant or an operator's action. Shrinking removes events from a plan.
@@ -118,6 +120,9 @@ func newPlan(seed uint64) plan {
 	if d.IntN(6) == 5 {
 		p.perPayer = 30
 	}
+	if d.chance(8) {
+		p.budget = 15 * cent
+	}
 
 	p.weights = make([]uint64, pick(d, d.size(1, 5, 22), 4))
 	heaviest := pick[uint64](d, 1, 1, 3, 10)
@@ -127,7 +132,8 @@ func newPlan(seed uint64) plan {
 	for i := range d.size(3, 4, 100) {
 		p.wallets = append(p.wallets, walletPlan{
 			name: fmt.Sprintf("wallet-%d", i+1), balance: pick[uint64](d, cent, 2*dollar, 5*dollar, 20*dollar),
-			policy: pick(d, "default", "certified", "certified", "certified", "limited", "finalized"), hasGas: d.chance(75),
+			policy: pick(d, "default", "certified", "certified", "certified", "limited", "finalized"), hasGas: d.chance(70),
+			frugal: d.chance(15),
 		})
 	}
 	p.wallets[0].balance, p.aggregator = 20*dollar, d.chance(30)
@@ -176,6 +182,11 @@ func (p *plan) blocks(n uint64) time.Duration { return time.Duration(p.seconds(n
 
 func (p *plan) inVault() bool { return p.lane == netfile.VaultLane }
 
+func (p *plan) inAccounts() bool { return !p.inVault() }
+
+// wealthy reports whether the validators can pay for any number of payments.
+func (p *plan) wealthy() bool { return p.sponsorBalance == ample && p.budget == 0 }
+
 func (p *plan) hasPolicies() bool { return p.fork == devchain.T12 }
 
 func (p *plan) validators() (names []string) {
@@ -205,6 +216,9 @@ func (p *plan) has(kind string) bool {
 	return slices.ContainsFunc(p.events, func(e event) bool { return e.kind.name == kind })
 }
 
+// name returns a name for a peer that only this event uses.
+func (e event) name(role string) string { return fmt.Sprintf("%s-%d", role, e.number) }
+
 func (e event) String() string {
 	return strings.TrimSpace(e.kind.name + " " + e.target)
 }
@@ -213,11 +227,11 @@ func (p *plan) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "lane %s, vault version %d, fork %s, fifo %t, block time %s, finality lag %d, round trip %s\n",
 		p.lane, p.vaultVersion, p.fork, p.fifo, p.blockTime, p.finalityLag, p.roundTrip)
-	fmt.Fprintf(&b, "min_settle %d s, default_life %d s, max_life %d s, fees %t, gas in the asset %t, sponsors %s, %d payments per payer\n",
-		p.minSettle, p.defaultLife, p.maxLife, p.fees, p.gasInAsset, money(p.sponsorBalance), p.perPayer)
+	fmt.Fprintf(&b, "min_settle %d s, default_life %d s, max_life %d s, fees %t, gas in the asset %t, sponsors %s, budget %s, %d payments per payer\n",
+		p.minSettle, p.defaultLife, p.maxLife, p.fees, p.gasInAsset, money(p.sponsorBalance), money(p.budget), p.perPayer)
 	fmt.Fprintf(&b, "validators %v with weights %v, aggregator %t\n", p.validators(), p.weights, p.aggregator)
 	for _, w := range p.wallets {
-		fmt.Fprintf(&b, "%s: %s, policy %s, gas %t\n", w.name, money(w.balance), w.policy, w.hasGas)
+		fmt.Fprintf(&b, "%s: %s, policy %s, gas %t, frugal %t\n", w.name, money(w.balance), w.policy, w.hasGas, w.frugal)
 	}
 	fmt.Fprintf(&b, "an action every %s for %s\n", p.pace, p.length)
 	for _, e := range p.events {

@@ -28,7 +28,7 @@ func (w *world) checkCertified(p *payment) {
 		if !other.isCertifiable() || !w.isPending(other) {
 			continue
 		}
-		if other.Recipient == p.Sender && !other.Payout {
+		if other.Recipient == p.Sender && other.Asset == p.Asset && !other.Payout {
 			credits += int64(other.Amount.Uint64())
 		}
 		if other.Sender != p.Sender {
@@ -61,6 +61,7 @@ func (w *world) mayBeVoid(p *payment) bool {
 			return touched(a.Sender, frozen)
 		}
 		return touched(a.Sender, frozen) || touched(a.Recipient, frozen) || touched(a.Recipient, refuses) || touched(a.Sender, strayed) ||
+			touched(a.feeRecipient(), frozen) ||
 			a.submitted && w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender)
 	})
 }
@@ -70,13 +71,26 @@ func (w *world) checkDurable(h *host, written time.Time, what string) {
 	if latency := h.disk.latencySince(written); latency > 0 && time.Since(written) < latency {
 		w.failLocked(checkDurable, "%s has sent %s after %s, but a sync takes %s", h.name, what, time.Since(written), latency)
 	}
+	if h.disk.fullSince(written) {
+		w.failLocked(checkDurable, "%s has sent %s, but its disk is full", h.name, what)
+	}
+}
+
+// checkStoredQCs checks that a peer has restored the QCs of the pending payments that it had accepted.
+func (w *world) checkStoredQCs(h *host, restored []sighting) {
+	for _, p := range w.payments.all {
+		if h.wallet != nil && p.Recipient == h.wallet.address && p.accepted.After(h.rolledBack) && w.isPending(p) &&
+			!slices.ContainsFunc(restored, func(s sighting) bool { return s.tx.ID() == p.id && s.qc != nil }) {
+			w.failLocked(checkDurable, "%s has lost the QC of %s, which it had accepted", h.name, w.describe(p))
+		}
+	}
 }
 
 // checkCommittees checks that a peer knows only committees that the operators have chosen.
 func (w *world) checkCommittees(h *host, committees []*fastpay.Committee) {
 	for _, c := range committees[1:] {
 		i := slices.IndexFunc(w.epochs, func(e *epoch) bool { return e.committee.ID() == c.ID() })
-		if i < 0 || !w.epochs[i].chosen || c.Start() > w.finalTime() {
+		if i < 0 || w.epochs[i].predecessor.successor != w.epochs[i] || c.Start() > w.finalTime() {
 			w.failLocked(checkValid, "%s has joined a committee of epoch %d that is not chosen or has not started", h.name, c.Epoch())
 		}
 	}
@@ -123,7 +137,7 @@ func (w *world) checkConvictions(at *host, evidence []*fastpay.Evidence) {
 		if signer, isValidator := e.Signer(); isValidator {
 			accused = epoch.members[signer]
 		}
-		if accused != nil && !accused.dishonest && accused.rolledBack.IsZero() &&
+		if accused != nil && !accused.dishonest && accused.soleWriter() &&
 			!w.record(a, epoch.committee).forged && !w.record(b, epoch.committee).forged {
 			w.failLocked(checkConviction, "%s convicts %s with %s and %s", at.name, accused.name, short(a.ID()), short(b.ID()))
 		}
@@ -144,7 +158,7 @@ func (w *world) checkConservation() {
 				w.failLocked(checkConserved, "%s has %s, but the logs add up to %s", name, money(have), money(want))
 			}
 		}
-		if held := w.chain.outside[holding{testnet.Asset, w.vault()}]; w.inVault() && held != w.owed() {
+		if held := w.chain.balances[holding{testnet.Asset, w.vault()}]; w.inVault() && held != w.owed() {
 			w.failLocked(checkConserved, "the vault holds %s and owes %s", money(held), money(w.owed()))
 		}
 	})

@@ -40,7 +40,8 @@ func (w *world) checkSettlement() {
 func (w *world) lastChance(p *payment, at time.Time) time.Time {
 	deadline := min(p.ValidBefore, p.epoch.end)
 	for _, a := range w.ancestors(p, w.pendingAt(at)) {
-		if w.chain.executed[a.id] == nil && timeOf(a.ValidBefore).After(at) {
+		// A payment does without a credit that has expired, but not without a predecessor.
+		if w.chain.executed[a.id] == nil && (timeOf(a.ValidBefore).After(at) || a.Sender == p.Sender && a.Restart == p.Restart) {
 			deadline = min(deadline, a.ValidBefore)
 		}
 	}
@@ -69,7 +70,7 @@ func (w *world) responsibleForAccepted(p *payment) string {
 		return ""
 	}
 	last := w.lastChance(p, p.accepted)
-	if w.hasOwnGas(payee) && len(*w.chain.periods(p.Recipient, frozen)) == 0 && w.hadTime(p.accepted.Add(last.Sub(p.accepted)/3), last, payee) {
+	if w.canSettle(payee) && len(*w.chain.periods(p.Recipient, frozen)) == 0 && w.hadTime(p.accepted.Add(last.Sub(p.accepted)/3), last, payee) {
 		return "its payee"
 	}
 	honest := slices.DeleteFunc(slices.Clone(p.epoch.members), func(h *host) bool { return h.dishonest })
@@ -77,7 +78,7 @@ func (w *world) responsibleForAccepted(p *payment) string {
 		return "its payee and the honest validators"
 	}
 	for _, h := range honest {
-		if w.sponsorBalance == ample && w.hadTime(p.accepted, last, payee, h) {
+		if w.wealthy() && w.hadTime(p.accepted, last, payee, h) {
 			return "its payee and " + h.name
 		}
 	}

@@ -36,9 +36,13 @@ var policies = map[string]acceptance.Policy{
 
 const (
 	limitedTotal = 3 * dollar
+	walletGas    = 100 * dollar
 	// keptReceipts is the history of Tempo's smallest node, in blocks.
 	keptReceipts = 64
 )
+
+// otherAsset is a second token of the network. The wallets do not use it.
+var otherAsset = tempo.BetaUSD
 
 // patron is the development account. It pays the gas of the simulator's own transactions, and it is the issuer.
 var patron = testnet.FaucetHolder().Key
@@ -67,6 +71,7 @@ func newWorld(p *plan, progress func()) *world {
 		w.accomplices = append(w.accomplices, w.newAccount(fmt.Sprintf("mallory-%d", i+1)))
 		w.bystanders = append(w.bystanders, w.newAccount(fmt.Sprintf("bystander-%d", i+1)))
 	}
+	w.foreigner = w.newAccount("foreigner")
 	w.names[addressOf(patron)] = "patron"
 	return w
 }
@@ -162,12 +167,16 @@ func (w *world) config() testnet.Config {
 	}
 	cfg.EditValidator = func(name string, c *validator.Config) {
 		h := w.host(name)
-		c.Signer = witnessedSigner{validator.NewKeySigner(h.boot().voteKey), w, h}
-		c.Settlement.Sponsor, h.boot().store = h.account, c.Store
+		c.Signer = witnessedSigner{validator.NewKeySigner(h.boot().voteKey), w, h, h.boot()}
+		c.Settlement.Sponsor, c.Settlement.Budget, h.boot().store = h.account, w.budget, c.Store
 	}
 	cfg.EditClient = func(name string, c *client.Config) {
 		h := w.host(name)
 		c.Policy, c.Deliverer, h.boot().store = policies[h.wallet.policy], w.newReceiver(h), c.Store
+		if h.boot().key = c.Key; h.wallet.frugal {
+			first := c.Rules.Committees()[0]
+			c.MaxFee, c.SelfSettlement.MaxFeePerHour = new(first.Fees().Base), client.SelfSettleFee(c.Rules, first)
+		}
 	}
 	return cfg
 }
@@ -176,6 +185,11 @@ func (w *world) editFile(f *netfile.File) {
 	f.Chain.FIFO, f.Fees.FeeToken = w.fifo, netfile.Address(w.feeToken)
 	f.Limits = netfile.Limits{
 		MinSettleSeconds: w.minSettle, DefaultLifeSeconds: w.defaultLife, MaxLifeSeconds: w.maxLife, SponsoredPerPayerPerHour: w.perPayer,
+	}
+	if w.has(kindForeigner) {
+		other := f.Assets[0]
+		other.Symbol, other.Address = "other", netfile.Address(otherAsset)
+		f.Assets = append(f.Assets, other)
 	}
 	for i, name := range w.validators() {
 		f.Committees[0].Members[i] = w.seat(w.hosts[name], w.hosts[name].voteKey, w.weights[i])
@@ -206,6 +220,9 @@ func (w *world) editChain(c *devchain.Config) {
 		if before := c.Alloc[token][to]; before != nil {
 			sum.Add(sum, before)
 		}
+		if c.Alloc[token] == nil {
+			c.Alloc[token] = make(map[common.Address]*uint256.Int)
+		}
 		c.Alloc[token][to] = sum
 	}
 	for _, h := range w.order {
@@ -213,7 +230,7 @@ func (w *world) editChain(c *devchain.Config) {
 		case h.role == p2p.RoleValidator:
 			grant(w.feeToken, addressOf(h.account), w.sponsorBalance)
 		case h.wallet != nil && w.hasOwnGas(h):
-			grant(w.feeToken, h.wallet.address, 100*dollar)
+			grant(w.feeToken, h.wallet.address, walletGas)
 		}
 		if h.wallet != nil && w.inVault() && h.wallet.hasGas {
 			grant(testnet.Asset, h.wallet.address, 10*dollar) // for deposits
@@ -222,12 +239,16 @@ func (w *world) editChain(c *devchain.Config) {
 	for _, key := range w.accomplices {
 		grant(testnet.Asset, addressOf(key), accompliceBalance)
 	}
+	grant(otherAsset, addressOf(w.foreigner), 100*dollar)
 	for token, accounts := range c.Alloc {
 		for owner, units := range accounts {
-			w.chain.outside[holding{token, owner}] = int64(units.Uint64())
+			w.chain.balances[holding{token, owner}] = int64(units.Uint64())
 		}
 	}
 }
 
 // hasOwnGas reports whether a wallet has money for gas that its payments cannot use up.
 func (w *world) hasOwnGas(h *host) bool { return h.wallet.hasGas && (w.inVault() || !w.gasInAsset) }
+
+// canSettle reports whether a wallet can pay for settling any number of payments.
+func (w *world) canSettle(h *host) bool { return w.hasOwnGas(h) && !h.wallet.frugal }

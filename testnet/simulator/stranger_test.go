@@ -27,7 +27,7 @@ func (w *world) newStranger(name string) *stranger {
 	}
 	s := &stranger{world: w, raw: raw}
 	for _, h := range w.honest(p2p.RoleValidator) {
-		s.submit(h, nil)
+		s.submit(h)
 	}
 	return s
 }
@@ -74,17 +74,18 @@ func (s *stranger) publish(committee common.Hash, kind string, value any) {
 	}
 }
 
-// submit connects to a validator, and sends it an item unless that is nil. It does not wait.
-func (s *stranger) submit(to *host, item *wirePayment) {
+// submit connects to a validator, and sends it the items, if there are any. It does not wait.
+func (s *stranger) submit(to *host, items ...*wirePayment) {
 	w, link := s.world, s.world.links.Host(to.name)
 	s.requests.Go(func() {
 		ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
 		defer cancel()
-		if err := s.raw.Connect(ctx, link.Addr()); err != nil || item == nil {
+		if err := s.raw.Connect(ctx, link.Addr()); err != nil || len(items) == 0 {
 			return // the validator may be down
 		}
-		request, err := rlp.EncodeToBytes([]*wirePayment{item})
+		request, err := rlp.EncodeToBytes(items)
 		w.must(err)
+		asked := time.Now()
 		response, err := s.raw.Request(ctx, link.PeerID(), "/allegro/submit/2", request)
 		if err != nil {
 			w.count("unanswered requests")
@@ -101,6 +102,7 @@ func (s *stranger) submit(to *host, item *wirePayment) {
 		if w.must(rlp.DecodeBytes(response, &results)) && len(results[0].Rejects) > 0 {
 			w.count("code: " + results[0].Rejects[0].Code)
 			w.log("%s refuses %s: %s", to.name, short(results[0].ID), results[0].Rejects[0].Text)
+			w.locked(func() { w.checkRepeatedVote(to, w.payments.byID[results[0].ID], asked) })
 		}
 	})
 }

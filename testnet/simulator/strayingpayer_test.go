@@ -2,20 +2,21 @@ package simulator
 
 import (
 	"crypto/ecdsa"
-	"fmt"
 	"time"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
 
 // strayingPayer pays through the network, and then uses its account without it: it moves the money away, uses the slot
 // for something else, or exits the vault.
 func strayingPayer(w *world, e event, d dice) {
-	s := w.newStranger(fmt.Sprintf("strayer-%d", e.number))
+	s := w.newStranger(e.name("strayer"))
 	if s == nil {
 		return
 	}
@@ -26,6 +27,15 @@ func strayingPayer(w *world, e event, d dice) {
 	}
 	env := w.invent(d, key, 0)
 	env.Recipient = w.host(pick(d, w.wallets...).name).wallet.address
+	switch n := d.IntN(10); {
+	case w.inVault() || n < 6:
+	case n < 8:
+		s.payWithoutMoney(key, env)
+		return
+	default:
+		w.payOnTheChain(key, env)
+		return
+	}
 	p := w.sign(key, env)
 	s.deliver(d, p, w.honest(p2p.RoleValidator))
 	switch {
@@ -35,6 +45,40 @@ func strayingPayer(w *world, e event, d dice) {
 	default:
 		w.void(d, key, p)
 	}
+}
+
+// payWithoutMoney moves an account's money away, and makes many payments before that is final.
+func (s *stranger) payWithoutMoney(key *ecdsa.PrivateKey, env fastpay.Envelope) {
+	w := s.world
+	w.enact(key, transfer(testnet.Asset, addressOf(w.bystanders[1]), w.stray(key)))
+	w.sleep(min(2100*time.Millisecond, time.Duration(w.finalityLag)*w.blockTime/2))
+	s.sendChain(env, key, 24, func() common.Address { return env.Recipient })
+}
+
+// payOnTheChain sends a payment to the chain without the validators, and to its payee only much later.
+func (w *world) payOnTheChain(key *ecdsa.PrivateKey, env fastpay.Envelope) {
+	const payeesWait = 30 * time.Second // section 10
+	w.stray(key)
+	var e *epoch
+	w.locked(func() { e = w.epochOf(env.CommitteeID) })
+	tx, err := e.rules.SignTx(env, key)
+	if !w.must(err) {
+		return
+	}
+	w.log("the payer sends %s to the chain: %s", short(tx.ID()), errorText(w.sponsor(tx.Transaction(e.committee), tx.Sender())))
+	if w.sleep(payeesWait + w.blocks(3+w.finalityLag)) {
+		w.handToPayee(w.sign(key, env), nil)
+		w.sleep(payeesWait + w.blocks(3))
+	}
+}
+
+// stray records that an account acts outside the protocol, and returns its balance.
+func (w *world) stray(key *ecdsa.PrivateKey) (balance uint64) {
+	w.locked(func() {
+		w.setState(addressOf(key), strayed, true)
+		balance = uint64(w.balance(addressOf(key)))
+	})
+	return balance
 }
 
 func (w *world) leaveVault(key *ecdsa.PrivateKey) {
@@ -47,15 +91,15 @@ func (w *world) leaveVault(key *ecdsa.PrivateKey) {
 
 // void sends a transaction that competes with a payment for its money or its slot, and may imitate it.
 func (w *world) void(d dice, key *ecdsa.PrivateKey, p *payment) {
-	var balance uint64
-	w.locked(func() {
-		w.setState(p.Sender, strayed, true)
-		balance = uint64(w.balance(p.Sender))
-	})
-	call := pick(d, transfer(testnet.Asset, addressOf(w.bystanders[1]), balance),
-		tx76.Call{To: &testnet.Asset, Input: tempo.EncodeTransferWithMemo(p.Recipient, uint256.NewInt(cent+1), p.id)})
-	tx := w.newTransaction(1_000_000, 5*gwei, call)
-	if d.chance(60) {
+	imitate := func(to common.Address, units uint64) tx76.Call {
+		return tx76.Call{To: &testnet.Asset, Input: tempo.EncodeTransferWithMemo(to, uint256.NewInt(units), p.id)}
+	}
+	calls := pick(d,
+		[]tx76.Call{transfer(testnet.Asset, addressOf(w.bystanders[1]), w.stray(key))},
+		[]tx76.Call{imitate(p.Recipient, cent+1)},
+		[]tx76.Call{imitate(p.Recipient, p.Amount.Uint64()), imitate(addressOf(w.bystanders[1]), 1)})
+	tx := w.newTransaction(1_500_000, 5*gwei, calls...)
+	if d.chance(70) {
 		tx.NonceKey, tx.Nonce = p.Lane().NonceKey(p.epoch.committee), p.Seq
 	}
 	w.log("the payer competes with %s: %s", short(p.id), errorText(w.send(tx, key)))

@@ -2,13 +2,10 @@ package simulator
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/testnet"
-	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -19,35 +16,14 @@ const (
 	checkOneVote = "one vote per slot"
 )
 
-// signedRoot is the root of a batch of votes.
-type signedRoot struct {
-	by              *host
-	committee, root common.Hash
-}
-
-// witnessedSigner records the roots that a validator signs.
-type witnessedSigner struct {
-	*validator.KeySigner
-	world *world
-	host  *host
-}
-
-func (s witnessedSigner) SignBatch(ctx context.Context, committee common.Hash, count int, root common.Hash) ([]byte, error) {
-	s.world.locked(func() { s.world.payments.roots[signedRoot{s.host, committee, root}] = true })
-	return s.KeySigner.SignBatch(ctx, committee, count, root)
-}
-
-func (s witnessedSigner) SignVaultVotes(ctx context.Context, c *fastpay.Committee, count int, root common.Hash) ([]byte, error) {
-	s.world.locked(func() { s.world.payments.roots[signedRoot{s.host, c.ID(), root}] = true })
-	return s.KeySigner.SignVaultVotes(ctx, c, count, root)
-}
-
 // checkVote checks an honest validator's vote. prompt means that the validator has just signed it.
 func (w *world) checkVote(p *payment, vote *fastpay.Certificate, prompt bool) {
 	signer := vote.Signer()
 	voter := p.epoch.members[signer]
-	if !w.payments.roots[signedRoot{voter, p.CommitteeID, vote.Root()}] {
+	if request := w.payments.roots[signedRoot{voter, p.CommitteeID, vote.Root()}]; request == nil {
 		w.failLocked(checkValid, "a peer holds a vote for %s that %s has not signed", w.describe(p), voter.name)
+	} else if request.withdrawn {
+		w.failLocked(checkSigning, "%s has sent its vote for %s after its store had failed", voter.name, w.describe(p))
 	}
 	w.checkDurable(voter, p.seen, "its vote for "+short(p.id))
 	for _, other := range w.payments.bySender[p.Sender] {
@@ -57,11 +33,21 @@ func (w *world) checkVote(p *payment, vote *fastpay.Certificate, prompt bool) {
 		}
 	}
 	problem := w.timelessFault(p)
-	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.sound(since, time.Now()) {
-		problem = cmp.Or(w.currentFault(p, voter, since), w.admissionFault(p, signer))
+	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.awake(since, time.Now()) && voter.rolledBack.IsZero() {
+		problem = cmp.Or(w.currentFault(p, voter, since), w.laneFault(p, signer, since), w.fundsFault(p, since), w.admissionFault(p, signer, since))
 	}
 	if problem != "" {
 		w.failLocked(checkVoting, "%s has voted for %s, although %s", voter.name, w.describe(p), problem)
+	}
+}
+
+// checkRepeatedVote checks that a validator which has refused a payment had not voted for it before the request.
+func (w *world) checkRepeatedVote(h *host, p *payment, asked time.Time) {
+	if p == nil || p.forged || !w.pendingAt(time.Now())(p) || !h.sound(asked, time.Now()) {
+		return
+	}
+	if since := p.holders[slices.Index(p.epoch.members, h)][h]; since.After(h.boot().from) && since.Before(asked) && p.epoch == w.activeEpoch() {
+		w.failLocked(checkVoting, "%s refuses %s, for which it has voted", h.name, w.describe(p))
 	}
 }
 
@@ -102,7 +88,7 @@ func (w *world) timelessFault(p *payment) string {
 		return "the vault has not appointed its committee"
 	}
 	for _, id := range p.Parents {
-		if parent := w.payments.byID[id]; parent == nil || parent.Recipient != p.Sender || parent.Payout {
+		if parent := w.payments.byID[id]; parent == nil || parent.Recipient != p.Sender || parent.Asset != p.Asset || parent.Payout {
 			return "its parent " + short(id) + " does not pay its sender"
 		}
 	}
@@ -121,51 +107,125 @@ func (w *world) currentFault(p *payment, voter *host, since time.Time) string {
 	if w.inVault() {
 		forbidden = append(forbidden, state{p.Sender, exiting}, state{w.vault(), frozen}, state{w.vault(), unbacked})
 	} else {
-		forbidden = append(forbidden, state{p.Recipient, frozen}, state{p.Recipient, refuses})
+		forbidden = append(forbidden, state{p.Recipient, frozen}, state{p.Recipient, refuses}, state{p.feeRecipient(), frozen})
 	}
 	for _, s := range forbidden {
 		if w.chain.periods(s.account, s.name).cover(since, now) {
 			return w.nameOf(s.account) + " " + s.name
 		}
 	}
-	least := w.minSettle
-	if p.ValidBefore == p.epoch.end {
-		least = w.seconds(4) + 3
-	}
 	switch used := w.chain.lanes[p.Sender]; {
 	case p.Seq < uint64(len(used)) && used[p.Seq].at.Before(since):
 		return "its slot is used"
-	case p.ValidBefore < uint64(since.Unix())+least:
+	case p.ValidBefore < uint64(since.Unix())+w.leastLeft(p):
 		return "less than min_settle remains"
+	}
+	return ""
+}
+
+// leastLeft returns the seconds that must remain of a payment's life when it gets a vote.
+func (w *world) leastLeft(p *payment) uint64 {
+	if slices.ContainsFunc(w.epochs, func(e *epoch) bool { return e.committee.Start() == p.ValidBefore }) {
+		return w.seconds(4) + 3
+	}
+	return w.minSettle
+}
+
+// laneFault returns a rule by which other payments of the lane forbid a vote at every block since a time, or "".
+func (w *world) laneFault(p *payment, signer int, since time.Time) string {
+	voter := p.epoch.members[signer]
+	hasVoted := func(other *payment) bool {
+		return other.epoch == p.epoch && !other.forged && isBefore(other.holders[signer][voter], time.Now().Add(-100*time.Millisecond))
+	}
+	if prev := w.payments.byID[p.Prev]; prev != nil && hasVoted(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
+		return "its predecessor is of another generation"
+	}
+	for _, other := range w.payments.bySender[p.Sender] {
+		if hasVoted(other) && other.Restart > p.Restart && other.Seq >= w.chain.nonce(p.Sender) {
+			return "it has voted for " + short(other.id) + " of a higher generation"
+		}
+	}
+	for _, prev := range w.predecessors(p) {
+		if prev.ValidBefore < uint64(since.Unix())+w.leastLeft(prev)/2 {
+			return "its predecessor " + short(prev.id) + " has no margin"
+		}
+	}
+	return ""
+}
+
+// fundsFault returns why a payment was unfunded at every block since a time, or "".
+func (w *world) fundsFault(p *payment, since time.Time) string {
+	available, counted := w.mostSince(w.funds(p.Sender), since), make(map[fastpay.ID]bool)
+	for _, own := range append(w.ancestors(p, func(a *payment) bool { return a.Sender == p.Sender && w.pendingAt(since)(a) })[1:], p) {
+		for _, id := range own.Parents {
+			credit := w.payments.byID[id]
+			if credit != nil && !counted[id] && w.chain.executed[id] == nil && timeOf(credit.ValidBefore).After(since) &&
+				!w.chain.periods(credit.Sender, frozen).cover(since, time.Now()) {
+				available, counted[id] = available+int64(credit.Amount.Uint64()), true
+			}
+		}
+	}
+	for _, prev := range w.predecessors(p) {
+		available -= prev.debit()
+	}
+	if available < p.debit() && w.pendingAt(time.Now())(p) {
+		return "at most " + money(available) + " are available"
 	}
 	return ""
 }
 
 // createsState reports whether a payment certainly requires the surcharge (section 4.9).
 func (w *world) createsState(p *payment) bool {
-	_, hadTokens := w.chain.outside[holding{testnet.Asset, p.Recipient}]
-	_, hadAccount := w.chain.inside[p.Recipient]
+	_, hadTokens := w.chain.balances[holding{p.Asset, p.Recipient}]
+	_, hadAccount := w.chain.balances[holding{inside, p.Recipient}]
 	return p.Payout || !w.inVault() && p.Seq == 0 || !hadTokens && !hadAccount
 }
 
-// admissionFault returns a limit of section 4.7 that a vote exceeds, or "".
-func (w *world) admissionFault(p *payment, signer int) string {
-	voter := p.epoch.members[signer]
-	began, votes := voter.boot().from, uint64(0)
-	for _, other := range w.payments.bySender[p.Sender] {
-		if other.epoch == p.epoch && other.votes[signer] != nil && !other.forged && other.seen.After(began) && !other.certifiedBefore(signer) {
+// admissionFault returns a limit of section 4.7 that a vote exceeds, or "". A payment whose QC came before the vote is
+// sponsored anyway, so it counts toward no limit.
+func (w *world) admissionFault(p *payment, signer int, since time.Time) string {
+	var (
+		voter              = p.epoch.members[signer]
+		began              = voter.boot().from
+		votes, newPayees   uint64
+		reserved, exposure int64
+	)
+	for _, other := range w.payments.all {
+		if other.epoch != p.epoch || other.votes[signer] == nil || other.forged || other.spare[signer] || !other.seen.After(began) {
+			continue
+		}
+		if other.Sender == p.Sender {
 			votes++
 		}
+		if other != p && time.Since(other.holders[signer][voter]) > 3*time.Second || !w.isPending(other) {
+			continue // its reservation may have ended
+		}
+		if cost := int64(other.MaxFee.Uint64() * p.epoch.committee.Gas().Limit / 1e12); !w.inVault() {
+			reserved, exposure = reserved+cost, exposure+max(0, cost-int64(other.Fee.Uint64()))
+		} else if w.names[other.Recipient] == "" && other != p {
+			newPayees++
+		}
 	}
-	if refilled := uint64(time.Since(began).Hours()*float64(w.perPayer)) + 1; votes > w.perPayer+refilled {
+	life := time.Duration(p.ValidBefore-min(p.ValidBefore, uint64(since.Unix()))) * time.Second
+	backlog := time.Duration(newPayees) * w.blockTime / newPayeesPerBlock
+	switch refilled := uint64(time.Since(began).Hours()*float64(w.perPayer)) + 1; {
+	case p.spare[signer]:
+	case votes > w.perPayer+refilled:
 		return "its payer has reached the limit"
+	case reserved > w.mostSince(holding{w.feeToken, addressOf(voter.account)}, since):
+		return "its votes have reserved " + money(reserved)
+	case w.budget > 0 && exposure > int64(w.budget):
+		return "its votes may cost " + money(exposure) + " more than their fees"
+	case backlog > w.blockTime && 2*backlog > life-w.urgency():
+		return "the chain needs " + backlog.String() + " for earlier payments"
 	}
 	return ""
 }
 
-// certifiedBefore reports whether a validator held a payment's QC without its own vote. Such a payment is sponsored
-// anyway, so it counts toward no limit.
-func (p *payment) certifiedBefore(signer int) bool {
-	voter := p.epoch.members[signer]
-	return !p.proved[voter].IsZero() && !p.proved[voter].After(p.holders[signer][voter]) && p.epoch.committee.Len() > 1
+// newPayeesPerBlock is an upper bound for the payments to new accounts that a block executes in a vault.
+const newPayeesPerBlock = 120
+
+// urgency returns the remaining life at which a payment is urgent, if there is no backlog.
+func (w *world) urgency() time.Duration {
+	return max(time.Duration(w.minSettle)*time.Second/2, 2*w.blockTime+4*time.Second)
 }

@@ -43,8 +43,8 @@ var actions = []action{
 // actionTimeout is how long a user waits.
 const actionTimeout = 15 * time.Second
 
-// work starts random actions until the plan's workload has ended, and waits for them.
-func (w *world) work(d dice) {
+// work starts random actions for some time, and waits for them. pace is the mean time between two actions.
+func (w *world) work(d dice, length, pace time.Duration) {
 	var (
 		running sync.WaitGroup
 		choices []action
@@ -57,8 +57,8 @@ func (w *world) work(d dice) {
 		}
 	}
 	wallets := w.honest(p2p.RoleClient)
-	pace := w.pace * 4 / time.Duration(max(4, len(wallets)))
-	for end := time.Now().Add(w.length); time.Now().Before(end) && w.sleep(between(d, 0, 2*pace)); {
+	pace = pace * 4 / time.Duration(max(4, len(wallets)))
+	for end := time.Now().Add(length); time.Now().Before(end) && w.sleep(between(d, 0, 2*pace)); {
 		a, h, d := pick(d, choices...), pick(d, wallets...), d.fork()
 		running.Go(func() {
 			if w.act(h, a.name, func(ctx context.Context, c *client.Client) error { return a.run(w, ctx, h, c, d) }) {
@@ -141,7 +141,9 @@ func payOnward(w *world, ctx context.Context, h *host, c *client.Client, d dice)
 	spendable := funds.Spendable.Uint64()
 	amount := (spendable - min(spendable, w.highestFee())) / 100 * pick[uint64](d, 30, 90, 100)
 	to := w.otherWallet(h, d)
+	asked := time.Now()
 	id, err := c.Pay(ctx, orderOf(to.wallet.address, max(1, amount)))
+	w.checkRefusal(h, asked, err)
 	if err == nil && d.chance(60) {
 		w.act(to, "onward payment", func(ctx context.Context, c *client.Client) error {
 			if _, err := c.Wait(ctx, id, fastpay.StageCertified); err != nil {
@@ -164,10 +166,15 @@ func (w *world) baseFee() uint64 {
 	return fees.Base.Uint64()
 }
 
-// payMany makes many small payments without waiting for them.
+// payMany makes many small payments without waiting for them. They may all go to new accounts, which costs the most gas.
 func payMany(w *world, ctx context.Context, h *host, c *client.Client, d dice) error {
+	toNew := d.chance(30)
 	for range pick(d, 5, 12, 40) {
-		if _, err := c.Pay(ctx, orderOf(w.anyPayee(h, d), between[uint64](d, 1, cent))); err != nil {
+		to := w.anyPayee(h, d)
+		if toNew {
+			to = newAddress(d)
+		}
+		if _, err := c.Pay(ctx, orderOf(to, between[uint64](d, 1, cent))); err != nil {
 			return err
 		}
 	}

@@ -24,7 +24,8 @@ type world struct {
 	stop     context.CancelFunc
 	began    time.Time
 	tasks    sync.WaitGroup // everything that runs until ctx ends
-	progress func()         // called once per block
+	users    sync.WaitGroup // the workload and the events
+	progress func()         // called once per block time
 
 	links    *p2ptest.Net
 	network  *testnet.Network
@@ -36,6 +37,7 @@ type world struct {
 
 	accomplices []*ecdsa.PrivateKey // accounts of the dishonest payers
 	bystanders  []*ecdsa.PrivateKey // payees without a wallet
+	foreigner   *ecdsa.PrivateKey   // the only account that pays in [otherAsset]
 
 	// mu guards the fields below and the state of the hosts. Virtual time stops if it is held while waiting.
 	mu         sync.Mutex
@@ -48,6 +50,9 @@ type world struct {
 	news       wake.Broadcast // a payment or a block has been recorded
 	partitions map[int][][]string
 	contested  spans  // times at which others outbid the payments for block space
+	crowded    bool   // blocks may have been full for any reason
+	halts      spans  // times at which the chain produces no blocks
+	requests   int    // that peers have sent to their nodes with transactions
 	nonceKeys  uint64 // used by the simulator's own transactions
 	result     result
 }
@@ -81,11 +86,10 @@ func simulate(p plan, progress func()) result {
 
 // play runs the workload beside the events, and then checks that the network recovers completely.
 func (w *world) play() {
-	var active sync.WaitGroup
 	w.tasks.Go(w.watchHealth)
-	active.Go(func() { w.work(newDice(w.seed, 1)) })
+	w.users.Go(func() { w.work(newDice(w.seed, 1), w.length, w.pace) })
 	for _, e := range w.events {
-		active.Go(func() {
+		w.users.Go(func() {
 			if !w.sleep(e.at) {
 				return
 			}
@@ -95,11 +99,11 @@ func (w *world) play() {
 			w.log("end: %s", e)
 		})
 	}
-	active.Wait()
+	w.users.Wait()
 	w.log("all faults are over")
 	for _, step := range []func(){
-		w.refillSponsors, w.checkLiveness, w.awaitOutcomes, w.checkSettlement, w.checkPromptness, w.checkBooks,
-		w.checkMessages, w.checkStages, w.checkConservation, w.checkRecovery,
+		w.refillSponsors, w.checkLiveness, w.awaitOutcomes, w.checkSettlement, w.checkPromptness, w.checkSubmissions,
+		w.checkStoredVotes, w.checkBooks, w.checkMessages, w.checkStages, w.checkConservation, w.checkRecovery,
 	} {
 		if w.ctx.Err() == nil {
 			step()
@@ -209,6 +213,9 @@ func (w *world) clock(seconds uint64) int64 { return int64(seconds) - w.began.Un
 func chainNow() uint64 { return uint64(time.Now().Unix()) }
 
 func timeOf(seconds uint64) time.Time { return time.Unix(int64(seconds), 0) }
+
+// isBefore reports whether a time is set and earlier than another.
+func isBefore(t, other time.Time) bool { return !t.IsZero() && t.Before(other) }
 
 // span is a period. An open span has no end yet.
 type span struct{ from, to time.Time }

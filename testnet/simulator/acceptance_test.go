@@ -1,0 +1,89 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+)
+
+// The checkers in this file look at the payments that wallets accept (section 10). They require mu.
+
+const checkAcceptance = "payees follow their policy"
+
+// checkAcceptance checks a wallet's decision against its policy, and records an acceptance at CERTIFIED.
+func (w *world) checkAcceptance(h *host, p *payment, stage fastpay.Stage, at time.Time) {
+	var problem string
+	switch policy := h.wallet.policy; {
+	case policy == "finalized" && stage != fastpay.StageFinalized, policy == "default" && !w.inVault() && !stage.Executed():
+		problem = "its policy requires a later stage"
+	case w.wasOvertaken(h, p):
+		problem = "it has already accepted a later payment of the lane"
+	case !stage.Executed():
+		problem = w.risk(h, p, at)
+	}
+	if problem != "" {
+		w.failLocked(checkAcceptance, "%s has accepted %s at %s, although %s", h.name, w.describe(p), stage, problem)
+	}
+	if p.ordered = at; !stage.Executed() {
+		p.accepted = at
+		w.result.counts["payments accepted at CERTIFIED"]++
+		w.payments.accepted.Notify()
+		h.accepts.Notify()
+	}
+}
+
+// wasOvertaken reports whether a wallet without limits has accepted a payment's direct successor first, although it held
+// both QCs.
+func (w *world) wasOvertaken(h *host, p *payment) bool {
+	return h.wallet.policy != "limited" && (h.wallet.policy != "default" || !w.inVault()) && h.rolledBack.IsZero() &&
+		slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
+			return next.Prev == p.id && next.Recipient == p.Recipient && !next.ordered.IsZero() && isBefore(p.proved[h], next.ordered.Add(time.Microsecond))
+		})
+}
+
+// risk returns a reason why a wallet should not have accepted a payment at CERTIFIED at a time, or "".
+func (w *world) risk(h *host, p *payment, at time.Time) string {
+	limited, just := h.wallet.policy == "limited", at.Add(-time.Millisecond)
+	switch {
+	case p.ValidBefore > p.epoch.end:
+		return "it outlives its epoch"
+	case limited && w.outstanding(h, p)+p.Amount.Uint64() > limitedTotal:
+		return "it exceeds the limit"
+	case limited && p.Seq > w.chain.nonce(p.Sender):
+		return "it exceeds max_depth"
+	case h.sound(at, at) && timeOf(p.ValidBefore).Sub(at) < w.leastMargin(h.wallet.policy, p):
+		return "too little time remains to settle it alone"
+	case isBefore(h.boot().deserted, just) && !h.wallet.hasGas && (w.inVault() || !w.gasInAsset):
+		return "neither the validators nor the wallet can pay the chain's fees"
+	}
+	for _, id := range append([]fastpay.ID{p.Prev}, p.Parents...) {
+		switch q := w.payments.byID[id]; {
+		case q == nil:
+		case isBefore(q.ended[h], just) && q.ended[h].After(h.boot().from) && !w.isPending(q) && w.chain.executed[id] == nil:
+			return short(id) + " has failed"
+		case !w.inVault() && q.Sender == h.wallet.address && q.epoch == p.epoch && w.isPending(q) && isBefore(q.proved[h], at) && w.lastChance(q, at).After(at):
+			return "it depends on the wallet's own payment " + short(id)
+		}
+	}
+	return ""
+}
+
+// outstanding returns the amount that a wallet had accepted before a payment, and that the chain can still execute.
+func (w *world) outstanding(h *host, p *payment) (sum uint64) {
+	for _, other := range w.payments.all {
+		if other != p && other.Recipient == p.Recipient && other.accepted.After(h.rolledBack) &&
+			!other.accepted.After(p.seen) && w.isPending(other) && other.ended[h].IsZero() {
+			sum += other.Amount.Uint64()
+		}
+	}
+	return sum
+}
+
+// leastMargin returns the time that a policy requires between the acceptance of a payment and its expiry.
+func (w *world) leastMargin(policy string, p *payment) time.Duration {
+	if policy == "default" {
+		return time.Minute + time.Duration(p.Amount.Uint64()/dollar)*10*time.Second
+	}
+	return max(10*time.Second, (w.blocks(2)+3*time.Second)*3/2)
+}

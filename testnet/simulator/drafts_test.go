@@ -1,0 +1,87 @@
+package simulator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+const checkWallet = "wallets follow the rules"
+
+// checkDraft checks a payment that an honest wallet has just signed against section 5. mu must be held.
+func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
+	env, b, now := tx.Envelope(), h.boot(), time.Now()
+	isRival := func(p *payment) bool { return p.Seq == env.Seq && w.isPending(p) }
+	var problem string
+	switch prev := w.payments.byID[env.Prev]; {
+	case now.Sub(b.from) < w.roundTrip:
+		problem = "no validator can have reported its account's payments yet"
+	case isBefore(b.rivalSeen, now.Add(-time.Second)):
+		problem = "another wallet pays from its account"
+	case h.soleWriter() && slices.ContainsFunc(w.payments.bySender[env.Sender], isRival):
+		problem = "its earlier payment for that slot can still be executed"
+	case prev != nil && prev.rejected.After(b.from) && isBefore(prev.ended[h], now.Add(-time.Second)) && w.isPending(prev):
+		problem = "its predecessor is REJECTED"
+	case h.wallet.frugal && env.Fee.Uint64() > w.baseFee():
+		problem = "its fee is above the wallet's maximum"
+	}
+	if problem != "" {
+		w.failLocked(checkWallet, "%s has signed %s for slot %d, although %s", h.name, short(tx.ID()), env.Seq, problem)
+	}
+}
+
+// checkRefusal checks that a wallet has a reason to postpone a payment that its user asked for at a time.
+func (w *world) checkRefusal(h *host, asked time.Time, err error) {
+	if !errors.Is(err, fastpay.TemporaryUnavailable) {
+		return
+	}
+	w.locked(func() {
+		since := asked.Add(-w.viewLag())
+		expiresSoon := func(p *payment) bool { return w.pendingAt(since)(p) && p.ValidBefore < chainNow()+w.minSettle+7 }
+		if w.calm(w.began, time.Now()) && w.wealthy() && len(w.epochs) == 1 && !w.chain.disturbed(w.began, time.Now()) &&
+			h.soleWriter() && !slices.ContainsFunc(w.payments.all, expiresSoon) {
+			w.failLocked(checkWallet, "%s refuses to pay on a calm network: %v", h.name, err)
+		}
+	})
+}
+
+// soleWriter reports whether a wallet knows all payments of its account. mu must be held.
+func (h *host) soleWriter() bool {
+	return h.rolledBack.IsZero() && (h.wallet == nil || !h.wallet.shared)
+}
+
+// secondWallet pays once with the key of a running wallet. The owner later confirms that the other wallet has stopped.
+func secondWallet(w *world, e event, d dice) {
+	h, s := w.host(e.target), w.newStranger(e.name("rival"))
+	if s == nil {
+		return
+	}
+	defer s.close()
+	w.locked(func() { h.wallet.shared = true })
+	env := w.invent(d, h.boot().key, 0)
+	env.Recipient, env.Payout = addressOf(w.bystanders[0]), false
+	env.Amount.SetOne()
+	p := w.sign(h.boot().key, env)
+	if p == nil {
+		return
+	}
+	w.locked(func() { p.byRival = true })
+	s.deliver(d, p, w.honest(p2p.RoleValidator))
+	w.sleep(e.length)
+	w.locked(func() { p.byRival, h.boot().rivalSeen = false, time.Time{} })
+	w.act(h, "resuming", func(_ context.Context, c *client.Client) error { return c.Resume(h.wallet.address) })
+}
+
+// noteRival records whether a wallet that knew its account's history has seen a payment of a second wallet. mu must be
+// held.
+func (w *world) noteRival(h *host, p *payment) {
+	b, since := h.boot(), p.seen.Add(-5*time.Second)
+	if p.byRival && !p.proved[h].IsZero() && b.rivalSeen.IsZero() && b.from.Before(since) && w.calm(since, p.seen) {
+		b.rivalSeen = time.Now()
+	}
+}

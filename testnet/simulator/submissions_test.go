@@ -1,0 +1,251 @@
+package simulator
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+)
+
+// The checkers in this file look at the transactions that honest peers send to their chain nodes. A wasted transaction
+// loses no payment, so no other checker would notice it.
+
+const (
+	checkSubmitting = "submissions follow the rules"
+	checkFeeCap     = "payees keep their fee cap"
+)
+
+// These limits are from sections 4.7 and 11.
+const (
+	maxBatchGas  = 7_500_000
+	usualTip     = gwei
+	maxUnchecked = 8
+)
+
+// submission is a transaction that settles payments.
+type submission struct {
+	host     *host
+	boot     *boot
+	request  int // submissions of one request share it
+	at       time.Time
+	height   uint64 // of the chain at that time
+	hash     common.Hash
+	gas, tip uint64
+	accepted bool
+	payments []*payment
+	// unfunded means that the payer of a transaction in ordinary accounts has had neither the money nor any credit.
+	unfunded bool
+}
+
+// recordSubmission records a transaction that a peer has sent, if it settles payments. mu must be held.
+func (w *world) recordSubmission(s *submission, tx *tx76.Transaction) {
+	s.at, s.height, s.hash, s.gas, s.tip = time.Now(), w.chain.height(), tx.Hash(), tx.Gas, tx.MaxPriorityFeePerGas.Uint64()
+	for _, p := range w.payments.all {
+		if input := tx.Calls[0].Input; w.inVault() && bytes.Contains(input, p.tx.Signature()[:32]) || !w.inVault() && bytes.HasSuffix(input, p.id[:]) {
+			s.payments = append(s.payments, p)
+		}
+	}
+	if len(s.payments) == 0 {
+		return
+	}
+	p := s.payments[0]
+	if s.host.wallet != nil {
+		w.checkFeeCap(s, p)
+	}
+	s.unfunded = !w.inVault() && w.mostSince(w.funds(p.Sender), time.Now().Add(-2*time.Second)) < p.debit() &&
+		!slices.ContainsFunc(w.payments.all, func(q *payment) bool { return q.Recipient == p.Sender && w.pendingAt(s.at.Add(-w.viewLag()))(q) })
+	for _, p := range s.payments {
+		p.submissions = append(p.submissions, s)
+	}
+	s.host.submissions = append(s.host.submissions, s)
+	w.logLocked("%s submits %d payments from %s on, with %d gas at %.1f gwei: accepted %t",
+		s.host.name, len(s.payments), short(p.id), s.gas, float64(s.tip)/gwei, s.accepted)
+}
+
+// checkFeeCap checks that a frugal wallet, whose cap covers one payment, has paid for no earlier one. mu must be held.
+func (w *world) checkFeeCap(s *submission, p *payment) {
+	h := s.host
+	if !h.wallet.frugal || w.inVault() || !w.hasOwnGas(h) || !h.rolledBack.IsZero() || slices.ContainsFunc(p.submissions, s.sameHost) {
+		return
+	}
+	if paid := walletGas - w.chain.balances[holding{w.feeToken, h.wallet.address}]; paid > 0 {
+		w.failLocked(checkFeeCap, "%s sponsors %s, although it has already paid %s", h.name, w.describe(p), money(paid))
+	}
+}
+
+func (s *submission) sameHost(other *submission) bool { return other.host == s.host }
+
+// earlier returns the submissions of a list that the same boot has made before s, and that its node has accepted.
+func (s *submission) earlier(list []*submission) []*submission {
+	return slices.DeleteFunc(slices.Clone(list[:slices.Index(list, s)]), func(e *submission) bool { return e.boot != s.boot || !e.accepted })
+}
+
+// checkSubmissions checks what the validators have sent, and what they should have sent.
+func (w *world) checkSubmissions() {
+	validators := w.honest(p2p.RoleValidator)
+	w.locked(func() {
+		for _, h := range validators {
+			for _, s := range h.submissions {
+				fault := w.transactionFault
+				if w.inVault() {
+					fault = w.batchFault
+				}
+				if problem := fault(s); problem != "" {
+					w.failLocked(checkSubmitting, "%s has submitted %s at %.3f, although %s", h.name, w.describe(s.payments[0]), s.at.Sub(w.began).Seconds(), problem)
+				}
+			}
+		}
+		for _, p := range w.payments.all {
+			if w.inVault() || !w.wealthy() || p.forged || w.mayBeVoid(p) {
+				continue
+			}
+			if problem := cmp.Or(w.missedFirstTurn(p), w.missedUrgency(p)); problem != "" {
+				w.failLocked(checkSubmitting, "%s %s", w.describe(p), problem)
+			}
+		}
+	})
+}
+
+// transactionFault returns a rule of section 4.7 that forbids a validator's transaction in ordinary accounts, or "".
+func (w *world) transactionFault(s *submission) string {
+	p := s.payments[0]
+	if !p.isCertifiable() && !p.forged {
+		return "it is not certified"
+	}
+	for _, id := range p.Parents {
+		parent := w.payments.byID[id]
+		if parent == nil || w.chain.executed[id] == nil || !w.isHonestPayment(p) || !w.isHonestPayment(parent) {
+			continue
+		}
+		if slices.ContainsFunc(parent.submissions, func(o *submission) bool { return o.request == s.request }) {
+			return "its parent is in the same request"
+		}
+		if !w.fifo && w.pendingAt(s.at)(parent) && len(w.epochs) == 1 && isBefore(parent.proved[s.host], s.at) {
+			return "its parent has no receipt"
+		}
+	}
+	voided := make(map[*payment]bool)
+	for _, e := range append(s.earlier(s.host.submissions), s) {
+		if e.unfunded && e.height == s.height && e.payments[0].Sender == p.Sender {
+			voided[e.payments[0]] = true
+		}
+	}
+	if w.fees && len(voided) > maxUnchecked && s.host.awake(s.at.Add(-w.viewLag()), s.at) {
+		return "its payer has moved the money away"
+	}
+	return ""
+}
+
+// isHonestPayment reports whether a payment is from an honest wallet that has had its account to itself.
+func (w *world) isHonestPayment(p *payment) bool {
+	payer := w.hosts[w.names[p.Sender]]
+	return payer != nil && payer.soleWriter()
+}
+
+// batchFault returns a rule of section 11 that forbids a validator's batch, or "".
+func (w *world) batchFault(s *submission) string {
+	h, since := s.host, s.at.Add(-w.viewLag())
+	switch {
+	case s.gas > maxBatchGas:
+		return "its gas limit is too high"
+	case s.accepted && w.hasReverted(s.hash):
+		return "the batch reverts"
+	case s.tip > usualTip && !w.crowded && h.awake(s.boot.from.Add(time.Millisecond), s.at):
+		return "its tip is raised while the blocks have room"
+	}
+	for _, p := range s.payments {
+		before := s.earlier(p.submissions)
+		isNext := w.pendingAt(s.at)(p) && (p.Seq == 0 || !w.slotFreeAt(p.Sender, p.Seq-1, since))
+		switch n := len(before); {
+		case n >= 3 && before[n-3].height == s.height:
+			return "it has sent " + short(p.id) + " three times since the last block"
+		case n >= 1 && isNext && len(p.Parents) == 0 && w.chain.periods(p.Sender, frozen).cover(since, s.at) && h.awake(since, s.at) &&
+			!slices.ContainsFunc(s.earlier(h.submissions), func(e *submission) bool { return e.height+2 >= s.height && !slices.Contains(before, e) }):
+			return "the vault has skipped " + short(p.id) + " before, and still does"
+		case n >= 2 && max(s.tip, before[n-1].tip, before[n-2].tip) == usualTip && w.wealthy() &&
+			w.contested.cover(before[n-2].at.Add(-w.blockTime), s.at) && h.sound(before[n-2].at, s.at) && !w.halts.touch(before[n-2].at, s.at):
+			return "other calls have displaced " + short(p.id) + " twice at this tip"
+		}
+	}
+	before := s.earlier(h.submissions)
+	if len(before) == 0 || w.crowded || !w.wealthy() {
+		return ""
+	}
+	last := before[len(before)-1]
+	stillOpen := func(p *payment) bool {
+		return w.pendingAt(s.at)(p) && timeOf(p.ValidBefore).After(s.at) && !w.mayBeVoid(p)
+	}
+	switch lately := s.at.Add(-w.blocks(6)); {
+	case last.height == s.height && last.gas > s.gas && h.sound(lately, s.at) && slices.ContainsFunc(last.payments, stillOpen):
+		return "it could overtake the previous batch, whose gas limit is higher"
+	case slices.Equal(last.payments, s.payments) && len(s.payments) > 1 && last.gas == s.gas && s.gas > 1_200_000 && last.tip == s.tip &&
+		h.muted.cover(last.at.Add(-w.blocks(6)), s.at) && h.awake(lately, s.at) && !w.executedBetween(last.at, s.at):
+		return "the same batch has missed its turn"
+	}
+	return ""
+}
+
+// hasReverted reports whether the chain has a receipt that shows a revert.
+func (w *world) hasReverted(hash common.Hash) bool {
+	var receipt *struct{ Status hexutil.Uint64 }
+	if err := w.node.Call(&receipt, "eth_getTransactionReceipt", hash); err != nil && !w.has(kindPruning) {
+		w.failLocked(checkSimulator, "reading a receipt: %v", err)
+	}
+	return receipt != nil && receipt.Status == 0
+}
+
+// executedBetween reports whether the chain has executed a payment between two times.
+func (w *world) executedBetween(from, to time.Time) bool {
+	return slices.ContainsFunc(w.payments.all, func(p *payment) bool { return w.pendingAt(from)(p) && !w.pendingAt(to)(p) })
+}
+
+// waitsForNothing reports whether all payments on which a payment may depend were executed well before a time.
+func (w *world) waitsForNothing(p *payment, at time.Time) bool {
+	return !slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true })[1:], w.pendingAt(at.Add(-2*time.Second))) &&
+		(p.Seq == 0 || !w.slotFreeAt(p.Sender, p.Seq-1, at.Add(-2*time.Second)))
+}
+
+// missedFirstTurn describes how nobody has submitted a payment at once, or returns "". It applies if each validator
+// either works or has been off for long enough that the others know it.
+func (w *world) missedFirstTurn(p *payment) string {
+	var ready time.Time
+	from, to := p.seen.Add(-20*time.Second), p.seen.Add(5*time.Second)
+	for _, h := range p.epoch.members {
+		switch {
+		case h.sound(from, to) && h.rolledBack.IsZero() && isBefore(p.proved[h], to.Add(-time.Second)):
+			ready = latest(ready, p.proved[h])
+		case h.dishonest || h.ran(from, to):
+			return ""
+		}
+	}
+	due := ready.Add(800 * time.Millisecond)
+	if ready.IsZero() || len(w.epochs) > 1 || !w.isHonestPayment(p) || !w.waitsForNothing(p, p.seen) || !w.pendingAt(due)(p) ||
+		len(p.submissions) > 0 && !p.submissions[0].at.After(due) {
+		return ""
+	}
+	return "was not submitted in its first turn"
+}
+
+// missedUrgency describes how a validator has not submitted a payment shortly before it expired, or returns "".
+func (w *world) missedUrgency(p *payment) string {
+	end := timeOf(p.ValidBefore)
+	urgent := end.Add(-w.urgency())
+	from := urgent.Add(-2*w.blockTime - time.Second) // an earlier transaction is not resent within a turn
+	if end.After(time.Now()) || !w.pendingAt(end)(p) || !w.waitsForNothing(p, from) {
+		return ""
+	}
+	for _, h := range p.epoch.members {
+		sent := func(s *submission) bool { return s.host == h && s.at.After(from) }
+		if isBefore(p.proved[h], urgent) && h.awake(p.seen, end) && h.rolledBack.IsZero() &&
+			!w.chain.periods(addressOf(h.account), penniless).touch(w.began, end) && !slices.ContainsFunc(p.submissions, sent) {
+			return fmt.Sprintf("has expired, and %s has not submitted it when it was urgent", h.name)
+		}
+	}
+	return ""
+}
