@@ -188,7 +188,7 @@ func (b *Book) updateStartLocked() {
 	for _, c := range choices {
 		weight := uint64(0)
 		for signer, other := range b.reported {
-			if other.proposal == c.proposal {
+			if other == c {
 				weight += last.Weight(signer)
 			}
 		}

@@ -101,6 +101,20 @@ func TestOfflinePeerFollowsAfterItReturns(t *testing.T) {
 	require.Len(t, again.AllCommittees(), 4)
 }
 
+// A dishonest validator cannot end a wallet's epoch early by reporting the chosen proposal with a false start.
+func TestReportedStartNeedsAThirdOfTheWeight(t *testing.T) {
+	f := newTestNetwork(t)
+	member, wallet := f.peer(), f.peer()
+	p := f.propose(member, 500)
+	member.Choose(p)
+	lie := p2p.SuccessionResponse{Chosen: p.Hash(), Start: 100}
+	require.NoError(t, wallet.Take(wallet.Request(), lie, f.keys[0].Public().(ed25519.PublicKey)))
+	f.poll(wallet, member, 1)
+	require.Equal(t, wallet.Last().End(), wallet.Rules().End(wallet.Last()))
+	f.poll(wallet, member, 2)
+	require.Equal(t, uint64(500), wallet.Rules().End(wallet.Last()))
+}
+
 // A wallet trusts the validators' reports of the chosen proposal once they cannot all be dishonest. A validator that
 // has read the choice from the chain ignores the reports.
 func TestTrustedSourcesOfTheNextCommittee(t *testing.T) {
