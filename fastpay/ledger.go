@@ -157,7 +157,7 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if refusal, _ := e.policy(tx); refusal != nil && l.committee.traits.policyFirst {
 		return nil, policyError(refusal) // an underfunded vault voids the credits too, and the shortfall would hide the reason
 	}
-	credits, err := e.checkFunds(tx, lane, below, account, now)
+	credits, err := e.checkFunds(tx, lane, below, account)
 	if err != nil {
 		return nil, err
 	}
@@ -288,7 +288,7 @@ func (e *evaluation) checkPrefix(tx *Tx, lane *laneRecords, account Account) (*p
 	return s, nil
 }
 
-// checkTimes applies rule 6, except for the part about credits.
+// checkTimes applies rule 6.
 func (l *Ledger) checkTimes(tx *Tx, lane *laneRecords, v *laneView, below *pathState, snap *Snapshot, now uint64) error {
 	rules := l.board.rules
 	vb := tx.env.ValidBefore
@@ -356,9 +356,8 @@ func (e *evaluation) collectNeeds(tx *Tx) error {
 	return e.needs()
 }
 
-// checkFunds applies rule 7 and the part of rule 6 about credits: the available funds must cover the amount and the
-// fee. It returns [Promise.Credits].
-func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, account Account, now uint64) (int, error) {
+// checkFunds applies rule 7: the available funds must cover the amount and the fee. It returns [Promise.Credits].
+func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, account Account) (int, error) {
 	s := pathState{depth: 1}
 	if below != nil {
 		s = *below
@@ -381,9 +380,6 @@ func (e *evaluation) checkFunds(tx *Tx, lane *laneRecords, below *pathState, acc
 	}
 	if s.credit != nil {
 		p, expiry := s.credit.tx, s.credit.path.expiry()
-		if !hasMargin(expiry, e.snap, now, e.board.rules, e.committee) {
-			return 0, refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(p.id), expiry)
-		}
 		if tx.env.ValidBefore > expiry {
 			return 0, refuse(TemporaryUnavailable, "payment is valid until %d, but its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(p.id), expiry)
 		}

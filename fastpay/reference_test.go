@@ -65,7 +65,7 @@ func (l *reference) decide(tx *Tx, snap *Snapshot, now uint64) error {
 	if err := e.collectNeeds(tx); err != nil {
 		return err
 	}
-	if err := e.checkFunds(tx, prefix, account, now); err != nil {
+	if err := e.checkFunds(tx, prefix, account); err != nil {
 		return err
 	}
 	if err := e.checkPolicy(tx); err != nil {
@@ -335,7 +335,7 @@ func (e *refEvaluation) collectNeeds(tx *Tx) error {
 }
 
 // checkFunds applies rule 7 and the part of rule 6 about credits.
-func (e *refEvaluation) checkFunds(tx *Tx, prefix []*Tx, account Account, now uint64) error {
+func (e *refEvaluation) checkFunds(tx *Tx, prefix []*Tx, account Account) error {
 	counted, rest := e.balance(append(prefix[:len(prefix):len(prefix)], tx), account)
 	if err := e.needs(); err != nil {
 		return err
@@ -346,9 +346,6 @@ func (e *refEvaluation) checkFunds(tx *Tx, prefix []*Tx, account Account, now ui
 		}
 	}
 	for _, c := range counted {
-		if !hasMargin(c.expiry, e.snap, now, e.board.rules, e.committee) {
-			return refuse(TemporaryUnavailable, "credit %s expires at %d: wait until it is executed", short(c.rec.tx.id), c.expiry)
-		}
 		if tx.env.ValidBefore > c.expiry {
 			return refuse(TemporaryUnavailable, "payment is valid until %d, but its credit %s only until %d: shorten valid_before or wait for the block", tx.env.ValidBefore, short(c.rec.tx.id), c.expiry)
 		}
