@@ -33,13 +33,12 @@ func (w *world) checkAcceptance(h *host, p *payment, stage fastpay.Stage, at tim
 	}
 }
 
-// wasOvertaken reports whether a wallet without limits has accepted a payment's direct successor first, although it held
-// both QCs.
+// wasOvertaken reports whether a wallet that held the QCs of a payment and its successor has accepted the executed
+// successor first.
 func (w *world) wasOvertaken(h *host, p *payment) bool {
-	return h.wallet.policy != "limited" && (h.wallet.policy != "default" || !w.inVault()) && h.rolledBack.IsZero() &&
-		slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
-			return next.Prev == p.id && next.Recipient == p.Recipient && !next.ordered.IsZero() && isBefore(p.proved[h], next.ordered.Add(time.Microsecond))
-		})
+	return h.rolledBack.IsZero() && slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
+		return next.Prev == p.id && next.Recipient == p.Recipient && next.accepted.IsZero() && isBefore(p.proved[h], next.ordered)
+	})
 }
 
 // risk returns a reason why a wallet should not have accepted a payment at CERTIFIED at a time, or "".
