@@ -130,10 +130,9 @@ func TestPaymentMustNotOutliveACreditOfAPosition(t *testing.T) {
 func TestCreditNeedsTimeToExecute(t *testing.T) {
 	s := newScene(t, 10, 10)
 	parent := s.certified(s.pay(1, 0, 5, until(1_130)))
-	s.mine(25)       // time 1125
-	s.me.now = 1_105 // an impossible clock: behind the block
-	child := s.pay(0, 2, 11, citing(parent), until(1_130))
-	s.refuses(child, TemporaryUnavailable, "credit "+short(parent.ID())+" expires at 1130")
+	s.mine(25) // time 1125
+	s.refuses(s.pay(0, 2, 11, citing(parent), until(1_130)), Expired, "only 5 seconds remain")
+	s.refuses(s.pay(0, 2, 11, citing(parent), until(1_500)), TemporaryUnavailable, "only until 1130")
 }
 
 func TestUnsoundCreditCountsZero(t *testing.T) {
