@@ -99,7 +99,7 @@ func TestDeadCreditCountsZero(t *testing.T) {
 	parent := s.certified(s.pay(1, 0, 5, until(1_200)))
 	s.mine(99)
 	child := s.pay(0, 2, 11, citing(parent), until(1_220))
-	s.refuses(child, TemporaryUnavailable, "expires at 1200")
+	s.refuses(child, TemporaryUnavailable, "only until 1200")
 	s.mine(1) // time 1200
 	s.refuses(child, InsufficientFunds, "10 units")
 }
