@@ -42,7 +42,13 @@ func (s *sieve) sift(ctx context.Context, run runner, trials []trial, mutants []
 	for _, t := range trials {
 		g.Go(func() error {
 			effective := make(map[string]bool)
-			err := s.try(running, run, t, mutants, effective)
+			err := s.try(t, mutants, func(group []string) (result, error) {
+				r := run(running, t, group)
+				for _, name := range r.effective {
+					effective[name] = true
+				}
+				return r, running.Err()
+			})
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			for name := range effective {
@@ -54,37 +60,66 @@ func (s *sieve) sift(ctx context.Context, run runner, trials []trial, mutants []
 	return g.Wait()
 }
 
-// try runs a trial with the uncaught mutants of a group, and adds those that had an effect to effective.
-func (s *sieve) try(ctx context.Context, run runner, t trial, group []string, effective map[string]bool) error {
-	if group = s.remaining(t, group); len(group) == 0 || ctx.Err() != nil {
-		return ctx.Err()
+// try runs a trial with a group of mutants. While it fails, try finds one culprit by bisection and removes it.
+func (s *sieve) try(t trial, group []string, run func([]string) (result, error)) error {
+	for group = s.remaining(t, group); len(group) > 0; group = s.remaining(t, group) {
+		suspects, tried := group, group
+		for {
+			r, err := run(tried)
+			switch {
+			case err != nil:
+				return err
+			case r.verdict == survived:
+				group, suspects = without(group, tried), without(suspects, tried)
+			case len(r.effective) == 0:
+				s.discard(t, r)
+				return nil
+			case len(tried) > 1:
+				suspects = without(tried, without(tried, r.effective))
+			default:
+				if err := s.confirm(t, tried[0], r, run); err != nil {
+					return err
+				}
+				group, suspects = without(group, tried), nil
+			}
+			if len(suspects) == 0 {
+				break
+			}
+			tried = s.likelierHalf(suspects)
+		}
 	}
-	r := run(ctx, t, group)
-	for _, name := range r.effective {
-		effective[name] = true
+	return nil
+}
+
+func without(names, removed []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(removed, name) })
+}
+
+// likelierHalf returns those suspects that contain the culprit with a probability of about a half. A mutant is the less
+// likely the more trials it has already survived.
+func (s *sieve) likelierHalf(suspects []string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sorted := slices.SortedStableFunc(slices.Values(suspects), func(a, b string) int { return s.effects[a] - s.effects[b] })
+	odds := func(name string) float64 { return 1 / float64(2+s.effects[name]) }
+	var half float64
+	for _, name := range sorted {
+		half += odds(name) / 2
 	}
-	suspects := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return !slices.Contains(r.effective, name) })
-	switch {
-	case ctx.Err() != nil, r.verdict == survived:
-		return ctx.Err()
-	case len(suspects) == 0:
-		s.discard(t, r)
-		return nil
-	case len(group) == 1:
-		return s.confirm(ctx, run, t, group[0], r)
+	n := 1
+	for sum := odds(sorted[0]); n < len(sorted)-1 && sum+odds(sorted[n])/2 < half; n++ {
+		sum += odds(sorted[n])
 	}
-	first := suspects[:(len(suspects)+1)/2]
-	if err := s.try(ctx, run, t, first, effective); err != nil {
-		return err
-	}
-	return s.try(ctx, run, t, slices.DeleteFunc(group, func(name string) bool { return slices.Contains(first, name) }), effective)
+	return sorted[:n]
 }
 
 // confirm records a trial that has failed with one mutant.
-func (s *sieve) confirm(ctx context.Context, run runner, t trial, name string, r result) error {
-	if baseline := run(ctx, t, nil); ctx.Err() != nil {
-		return ctx.Err()
-	} else if baseline.verdict != survived {
+func (s *sieve) confirm(t trial, name string, r result, run func([]string) (result, error)) error {
+	baseline, err := run(nil)
+	if err != nil {
+		return err
+	}
+	if baseline.verdict != survived {
 		s.discard(t, baseline)
 		return nil
 	}
