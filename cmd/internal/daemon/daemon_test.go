@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"crypto/ecdsa"
 	"flag"
 	"fmt"
 	"net"
@@ -21,6 +22,8 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
 
@@ -29,7 +32,8 @@ type world struct {
 	t           *testing.T
 	file        *netfile.File
 	url         string
-	clockOffset atomic.Int64 // how far the chain's clock is ahead, in nanoseconds
+	sponsors    []*ecdsa.PrivateKey // funded accounts for the next validators
+	clockOffset atomic.Int64        // how far the chain's clock is ahead, in nanoseconds
 }
 
 // TestMain runs more tests in parallel than there are processors, because they mostly wait for blocks. -parallel
@@ -55,6 +59,13 @@ func newWorldOn(t *testing.T, chainID uint64) *world {
 	cfg := devchain.DefaultConfig()
 	cfg.ChainID = chainID
 	cfg.BlockTime, cfg.Now = time.Second, func() time.Time { return time.Now().Add(time.Duration(w.clockOffset.Load())) }
+	funds := make(map[common.Address]*uint256.Int)
+	for range 8 {
+		key, err := crypto.GenerateKey()
+		require.NoError(t, err)
+		w.sponsors, funds[crypto.PubkeyToAddress(key.PublicKey)] = append(w.sponsors, key), uint256.NewInt(testnet.SponsorBalance)
+	}
+	cfg.Alloc = map[common.Address]map[common.Address]*uint256.Int{testnet.FeeToken: funds}
 	chain, err := devchain.New(cfg)
 	require.NoError(t, err)
 	server := httptest.NewServer(chain.Handler())
@@ -78,7 +89,12 @@ func (w *world) home(role p2p.Role, name string) *home.Home {
 	cfg.Node.Name, cfg.Chain.RPC, cfg.Metrics.Listen, cfg.Aggregator.Listen = name, w.url, "", ""
 	h, err := home.Create(w.t.TempDir()+"/"+name, cfg)
 	require.NoError(w.t, err)
-	account, err := h.NewAccount("secret", home.RandomKDF)
+	accountKey, err := crypto.GenerateKey()
+	require.NoError(w.t, err)
+	if role == p2p.RoleValidator {
+		accountKey, w.sponsors = w.sponsors[0], w.sponsors[1:]
+	}
+	account, err := h.ImportAccount(accountKey, "secret", home.RandomKDF)
 	require.NoError(w.t, err)
 	if role == p2p.RoleClient {
 		h.Config().Client.Account = netfile.Address(account)
