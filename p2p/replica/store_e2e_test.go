@@ -9,10 +9,12 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -67,8 +69,11 @@ func TestFullRealDisk(t *testing.T) {
 		kept := fill(t, store)
 		require.ErrorIs(t, store.Close(), replica.ErrStoreFailed)
 		require.NoError(t, os.Remove(filepath.Join(dir, "ballast")))
-		store, err = replica.OpenStore(filepath.Join(dir, "data"), vfs.Default)
-		require.NoError(t, err)
+		// Close waits only briefly for a failed database, which holds its lock until it has closed or the process ends.
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			store, err = replica.OpenStore(filepath.Join(dir, "data"), vfs.Default)
+			require.NoError(c, err)
+		}, time.Minute, 100*time.Millisecond)
 		requireKept(t, store, kept)
 		require.NoError(t, store.Close())
 		return

@@ -84,7 +84,8 @@ func TestSponsorRunsDry(t *testing.T) {
 		require.False(t, sponsorEmpty(t, next))
 		require.Equal(t, float64(less), metric(t, home, "allegro_settle_sponsor_balance_units", ""))
 		require.Zero(t, submissions(t, home))
-		require.Positive(t, submissions(t, next))
+		// If the first turn ends before the others know of the empty sponsor, the second is counted without it.
+		require.Positive(t, submissions(t, next)+submissions(t, n.home("alice", 2))+submissions(t, n.home("alice", 3)))
 
 		n.setBalance(testnet.FeeToken, n.sponsors[home.Name], testnet.SponsorBalance)
 		n.until("the account is seen to have money", func() bool { return !sponsorEmpty(t, home) })
