@@ -113,15 +113,20 @@ func (s *sieve) likelierHalf(suspects []string) []string {
 	return sorted[:n]
 }
 
+// baselineRuns is how often a trial must pass without a mutant. The simulator's runs of one seed differ.
+const baselineRuns = 2
+
 // confirm records a trial that has failed with one mutant.
 func (s *sieve) confirm(t trial, name string, r result, run func([]string) (result, error)) error {
-	baseline, err := run(nil)
-	if err != nil {
-		return err
-	}
-	if baseline.verdict != survived {
-		s.discard(t, baseline)
-		return nil
+	for range baselineRuns {
+		baseline, err := run(nil)
+		if err != nil {
+			return err
+		}
+		if baseline.verdict != survived {
+			s.discard(t, baseline)
+			return nil
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -43,6 +43,7 @@ func (w *world) wasOvertaken(h *host, p *payment) bool {
 
 // risk returns a reason why a wallet should not have accepted a payment at CERTIFIED at a time, or "".
 func (w *world) risk(h *host, p *payment, at time.Time) string {
+	isSkewed := func(b *boot) bool { return b.skew != 0 }
 	limited, just := h.wallet.policy == "limited", at.Add(-time.Millisecond)
 	switch {
 	case p.ValidBefore > p.epoch.end:
@@ -51,7 +52,7 @@ func (w *world) risk(h *host, p *payment, at time.Time) string {
 		return "it exceeds the limit"
 	case limited && p.Seq > w.chain.nonce(p.Sender):
 		return "it exceeds max_depth"
-	case h.sound(at, at) && timeOf(p.ValidBefore).Sub(at) < w.leastMargin(h.wallet.policy, p):
+	case !slices.ContainsFunc(h.boots, isSkewed) && timeOf(p.ValidBefore).Sub(at)+h.disk.longestSync() < w.leastMargin(h.wallet.policy, p):
 		return "too little time remains to settle it alone"
 	case isBefore(h.boot().deserted, just) && !h.wallet.hasGas && (w.inVault() || !w.gasInAsset):
 		return "neither the validators nor the wallet can pay the chain's fees"

@@ -2,8 +2,8 @@ package simulator
 
 import (
 	"crypto/ecdsa"
-	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
@@ -191,21 +191,23 @@ func (w *world) refillSponsors() {
 	}
 }
 
-// freeze has the issuer freeze a payer, a payee, a sponsor or the vault for a while. It prefers the payer of a payment that
+// freeze has the issuer freeze a payer, a payee or the vault for a while. It prefers the payer of a payment that
 // is about to be certified.
 func freeze(w *world, e event, d dice) {
 	accounts := []common.Address{w.host(pick(d, w.walletNames()...)).wallet.address, addressOf(pick(d, w.accomplices...)), addressOf(w.bystanders[0])}
 	if w.inVault() {
 		accounts[2] = w.vault()
-	} else if w.fees && !w.gasInAsset {
-		accounts = append(accounts, slices.Repeat([]common.Address{addressOf(w.host(pick(d, w.validators()...)).account)}, 2)...)
 	}
 	account := pick(d, accounts...)
 	if p := w.awaitPayment(pick(d, 0, 10*time.Second)); p != nil {
 		account = p.Sender
 	}
+	w.freezeFor(account, e.length)
+}
+
+func (w *world) freezeFor(account common.Address, length time.Duration) {
 	w.enact(patron, setFrozen(account, 1))
-	w.sleep(e.length)
+	w.sleep(length)
 	w.enact(patron, setFrozen(account, 0))
 }
 
@@ -228,19 +230,35 @@ func (w *world) awaitPayment(patience time.Duration) (p *payment) {
 	return p
 }
 
-// receivePolicy has a payee or a sponsor refuse all transfers for a while.
-func receivePolicy(w *world, e event, d dice) {
+// receivePolicy has a payee refuse all transfers for a while.
+func receivePolicy(w *world, e event, _ dice) { w.refuseTransfers(w.bystanders[0], e.length) }
+
+func (w *world) refuseTransfers(key *ecdsa.PrivateKey, length time.Duration) {
 	const rejectAll, allowAll = 0, 1
-	key := w.bystanders[0]
-	if w.fees && !w.inVault() && w.wealthy() && !w.has(kindEmptied) && d.chance(60) { // otherwise it could not be refilled
-		key = w.host(pick(d, w.validators()...)).account
-	}
 	set := func(payers uint64) {
 		w.enact(key, tx76.Call{To: &tempo.PolicyRegistry, Input: tempo.EncodeSetReceivePolicy(payers, allowAll, common.Address{})})
 	}
 	set(rejectAll)
-	w.sleep(e.length)
+	w.sleep(length)
 	set(allowAll)
+}
+
+// sponsorPolicy keeps fees from reaching some sponsors: they refuse transfers, or the issuer freezes them.
+func sponsorPolicy(w *world, e event, d dice) {
+	var (
+		faults  sync.WaitGroup
+		length  = max(e.length, 20*time.Second)
+		refusal = d.chance(50)
+	)
+	for _, h := range some(d, w.honest(p2p.RoleValidator), 70) {
+		switch {
+		case refusal && w.wealthy() && !w.has(kindEmptied): // nobody has to refill them meanwhile
+			faults.Go(func() { w.refuseTransfers(h.account, length) })
+		case !w.gasInAsset:
+			faults.Go(func() { w.freezeFor(addressOf(h.account), length) })
+		}
+	}
+	faults.Wait()
 }
 
 // seizure has the issuer burn some of the vault's tokens, and replace them later.

@@ -112,8 +112,8 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 		start += w.seconds(3)
 	}
 	propose := func(delay uint64) *epoch { return w.propose(staying[0], old, start+delay, seats, newKeys) }
-	if d.chance(25) { // some peers miss the proposal and the choice
-		cut, d := event{number: int(start), length: time.Until(timeOf(start)) / between[time.Duration](d, 1, 3)}, d.fork()
+	if d.chance(35) { // some peers miss the proposal and the choice
+		cut, d := event{number: int(start), length: time.Until(timeOf(start)) / pick[time.Duration](d, 1, 1, 3)}, d.fork()
 		w.users.Go(func() { partition(w, cut, d) })
 	}
 	first := propose(0)
@@ -189,7 +189,7 @@ func (w *world) awaitSuccession(next *epoch) bool {
 	for _, h := range w.honest(p2p.RoleValidator) {
 		if next.rules == w.rules && w.knows(h, next) {
 			w.use(h, func(_ context.Context, p *testnet.Peer) {
-				rules, err := p.Validator.Successions().Network().Rules()
+				rules, err := p.Validator.Successions().Network().Now().Rules()
 				if w.must(err) {
 					w.locked(func() { next.rules, next.active = rules, true })
 				}

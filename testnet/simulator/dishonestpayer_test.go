@@ -27,16 +27,22 @@ func dishonestPayer(w *world, e event, d dice) {
 		switch n := d.IntN(20); {
 		case n < 4 && len(earlier) > 0:
 			s.deliver(d, pick(d, earlier...), some(d, validators, 70))
-		case n < 8: // two payments for one slot, each for a part of the validators
-			first, second := w.invent(d, key, odd), w.invent(d, key, odd)
-			validators = some(d, validators, 100)
-			part := between(d, 0, len(validators))
-			s.deliver(d, w.sign(key, first), validators[:part])
-			s.deliver(d, w.sign(key, second), validators[part:])
+		case n < 8:
+			s.equivocate(d, key, odd)
 		default:
 			s.deliver(d, w.sign(key, w.invent(d, key, odd)), some(d, validators, pick(d, 60, 100, 100)))
 		}
 	}
+}
+
+// equivocate sends two payments for one slot, each to a part of the validators. The first often lacks only one vote.
+func (s *stranger) equivocate(d dice, key *ecdsa.PrivateKey, odd int) {
+	w := s.world
+	first, second := w.invent(d, key, odd), w.invent(d, key, odd)
+	validators := some(d, w.honest(p2p.RoleValidator), 100)
+	part := pick(d, len(validators)-1, between(d, 0, len(validators)))
+	s.deliver(d, w.sign(key, first), validators[:part])
+	s.deliver(d, w.sign(key, second), validators[part:])
 }
 
 // foreignPayer pays the dishonest payers in the network's other token, which they then cite.
@@ -64,7 +70,7 @@ func flood(w *world, e event, d dice) {
 	key := pick(d, w.accomplices...)
 	w.awaitBlock()
 	w.locked(func() { w.crowded = true; w.setState(addressOf(key), floods, true) })
-	s.sendChain(w.invent(d, key, 0), key, 230, func() common.Address { return newAddress(d) })
+	s.sendChain(w.invent(d, key, 0), key, 330, func() common.Address { return newAddress(d) })
 	w.sleep(w.blocks(4))
 	w.locked(func() { w.setState(addressOf(key), floods, false) })
 }
@@ -88,7 +94,7 @@ func (s *stranger) sendChain(env fastpay.Envelope, key *ecdsa.PrivateKey, count 
 				s.submit(h, items...)
 			}
 			items = nil
-			w.sleep(w.roundTrip/2 + 20*time.Millisecond)
+			w.sleep(w.roundTrip + 25*time.Millisecond)
 		}
 	}
 }
@@ -151,7 +157,7 @@ func (w *world) inventPosition(d dice, env *fastpay.Envelope, odd int) (path []*
 		if certified := slices.DeleteFunc(slices.Clone(valid), func(p *payment) bool { return !p.isCertifiable() }); len(certified) > 0 && !d.chance(odd) {
 			valid = certified
 		}
-		if len(valid) == 0 && len(next) > 0 && d.chance(odd) {
+		if len(valid) == 0 && len(next) > 0 && d.chance(2*odd) {
 			valid = next // it builds on an expired payment
 		}
 		if len(valid) == 0 {

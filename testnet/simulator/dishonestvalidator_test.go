@@ -127,7 +127,7 @@ func (t *traitor) vote(p *payment) {
 	)
 	w.locked(func() {
 		w.recordVote(p, batch.Certificate(0), nil)
-		how, delay = pick(t.dice, t.tactics...), time.Until(timeOf(p.ValidBefore))-between(t.dice, 0, 15*time.Second)
+		how, delay = pick(t.dice, t.tactics...), time.Until(timeOf(p.ValidBefore))-between(t.dice, 0, 20*time.Second)
 	})
 	switch how {
 	case toEverybody:

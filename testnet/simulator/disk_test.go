@@ -21,6 +21,7 @@ type disk struct {
 	latency time.Duration // of a sync of the database's log
 	changed time.Time     // when latency was set
 	full    bool
+	longest time.Duration // the highest latency so far
 }
 
 func newDisk() *disk { return &disk{files: vfs.NewCrashableMem()} }
@@ -77,6 +78,13 @@ func (d *disk) degrade(latency time.Duration, full bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.latency, d.changed, d.full = latency, time.Now(), full
+	d.longest = max(d.longest, latency)
+}
+
+func (d *disk) longestSync() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.longest
 }
 
 // latencySince returns the time that every sync has taken since a moment.

@@ -29,6 +29,8 @@ func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 		problem = "its predecessor is REJECTED"
 	case h.wallet.frugal && env.Fee.Uint64() > w.baseFee():
 		problem = "its fee is above the wallet's maximum"
+	case h.awake(now.Add(-w.viewLag()), now):
+		problem = w.stateFault(&env, now.Add(-w.viewLag()))
 	}
 	if problem != "" {
 		w.failLocked(checkWallet, "%s has signed %s for slot %d, although %s", h.name, short(tx.ID()), env.Seq, problem)
@@ -73,6 +75,7 @@ func secondWallet(w *world, e event, d dice) {
 	w.locked(func() { p.byRival = true })
 	s.deliver(d, p, w.honest(p2p.RoleValidator))
 	w.sleep(e.length)
+	w.payAtOnce(h)
 	w.locked(func() { p.byRival, h.boot().rivalSeen = false, time.Time{} })
 	w.act(h, "resuming", func(_ context.Context, c *client.Client) error { return c.Resume(h.wallet.address) })
 }

@@ -48,16 +48,16 @@ func (w *world) vote(d dice, operators []*host, first *epoch, waver bool, propos
 		w.approveAll(operators, first)
 		return
 	}
-	w.approveAll(some(d, operators, pick(d, 50, 100)), first)
+	w.approveAll(some(d, operators, pick(d, 50, 100, 100)), first)
 	var (
 		start      = timeOf(first.committee.Start())
 		tooLate    = start.Add(-time.Duration(w.maxLife-1) * time.Second)
 		candidates = []*epoch{first, nil}
 	)
-	for round := range between(d, 1, 3) {
-		w.sleep(time.Until(pick(d, time.Now(), time.Now(), time.Now(), tooLate, start.Add(-w.blockTime/2))))
+	for round := range between(d, 2, 3) {
+		w.sleep(time.Until(pick(d, time.Now(), time.Now(), time.Now(), time.Now(), time.Now(), tooLate, start.Add(-w.blockTime/2))))
 		w.awaitBlock()
-		i := pick(d, 1-round%2, 1-round%2, round%2)
+		i := pick(d, 1-round%2, 1-round%2, 1-round%2, round%2)
 		if candidates[i] == nil {
 			delay := uint64(3)
 			if time.Now().After(tooLate) {
@@ -68,7 +68,7 @@ func (w *world) vote(d dice, operators []*host, first *epoch, waver bool, propos
 		if candidates[i] == nil {
 			continue
 		}
-		if d.chance(20) {
+		if d.chance(15) {
 			for _, h := range operators {
 				w.approveByHand(h, candidates[i], 0) // anybody can forge a transfer of zero
 			}

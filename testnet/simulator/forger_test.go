@@ -24,6 +24,7 @@ func forger(w *world, e event, d dice) {
 		return
 	}
 	defer s.close()
+	s.equivocate(d, pick(d, w.accomplices...), 0) // for votes that look like evidence
 	for i := 0; i < 24 && w.sleep(between(d, 0, time.Second)); i++ {
 		to := pick(d, w.honest(p2p.RoleValidator)...)
 		switch i % 3 {
@@ -139,13 +140,18 @@ func (s *stranger) slander(d dice) {
 			return
 		}
 		a = pick(d, w.payments.all...)
+		for _, p := range some(d, w.payments.all, 70) {
+			if len(p.votes) > 0 && slices.ContainsFunc(w.payments.bySender[p.Sender], p.isRival) {
+				a = p
+			}
+		}
 		others := w.payments.bySender[a.Sender]
-		if rivals := slices.DeleteFunc(slices.Clone(others), func(p *payment) bool { return p.Seq != a.Seq || p == a }); len(rivals) > 0 {
+		if rivals := slices.DeleteFunc(slices.Clone(others), func(p *payment) bool { return !a.isRival(p) }); len(rivals) > 0 {
 			others = rivals
 		}
 		b = pick(d, others...)
-		signer := d.IntN(a.epoch.committee.Len())
-		voteA, voteB = a.batchOf(signer), pick(d, b.batchOf(signer), b.batchOf(d.IntN(a.epoch.committee.Len())), a.batchOf(signer))
+		signer := a.anyVoter(d)
+		voteA, voteB = a.batchOf(signer), pick(d, b.batchOf(signer), b.batchOf(b.anyVoter(d)), a.batchOf(signer))
 	})
 	switch {
 	case a == nil:
@@ -154,6 +160,16 @@ func (s *stranger) slander(d dice) {
 	default:
 		s.publish(active, "evidence", []any{uint(0), rlp.RawValue(a.tx.Encode()), rlp.RawValue(b.tx.Encode())})
 	}
+}
+
+func (p *payment) isRival(other *payment) bool { return other != p && other.Seq == p.Seq }
+
+// anyVoter returns the index of a validator that has voted for a payment, or 0 if there is none.
+func (p *payment) anyVoter(d dice) int {
+	if len(p.votes) == 0 {
+		return 0
+	}
+	return pick(d, p.certificates()...).Signer()
 }
 
 // batchOf returns the CertBatch of a validator's vote, or nil unless the validator has voted for this payment alone.

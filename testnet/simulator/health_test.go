@@ -145,6 +145,9 @@ func (w *world) lastingProblems(h *host) (conditions []string) {
 			conditions = append(conditions, "sponsor", "settling", "quorum")
 		}
 	}
+	if w.budget > 0 {
+		conditions = append(conditions, "budget")
+	}
 	if h.role == p2p.RoleValidator && !h.rolledBack.IsZero() {
 		conditions = append(conditions, "signing")
 	}

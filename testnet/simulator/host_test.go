@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -158,12 +157,7 @@ func (w *world) powerOn(h *host) {
 	w.log("%s starts", h.name)
 	w.adopt(h, w.network.Peer(h.name))
 	if h.wallet != nil { // its user has been waiting
-		w.users.Go(func() {
-			w.act(h, "payment after a restart", func(ctx context.Context, c *client.Client) error {
-				_, err := c.Pay(ctx, orderOf(addressOf(w.bystanders[0]), cent))
-				return err
-			})
-		})
+		w.users.Go(func() { w.payAtOnce(h) })
 	}
 }
 

@@ -34,12 +34,24 @@ func crash(w *world, e event, d dice) {
 	})
 }
 
-// crashAllValidators leaves the payees alone with the payments that they have accepted.
+// longOutage has the users pay once the other peers know that a validator is off.
+func longOutage(w *world, e event, d dice) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		w.powerOff(h)
+		w.sleep(21 * time.Second)
+		w.work(d, 8*time.Second, time.Second)
+		w.sleep(5 * time.Second)
+		w.powerOn(h)
+	})
+}
+
+// crashAllValidators leaves the payees alone with the payments that they have accepted, or with a single validator.
 func crashAllValidators(w *world, e event, d dice) {
 	awaitAcceptance(&w.payments.accepted)
 	var crashes sync.WaitGroup
 	length := max(e.length, pick(d, 0, time.Duration(w.defaultLife)*time.Second))
-	for _, h := range w.honest(p2p.RoleValidator) {
+	for _, h := range some(d, w.honest(p2p.RoleValidator), 100)[d.IntN(2):] {
 		length := length + pick(d, 0, 0, 6*time.Second)
 		crashes.Go(func() {
 			w.operate(h, func() {

@@ -31,6 +31,7 @@ var kinds = []kind{
 
 	{"crash", 25, 4, (*plan).peers, nil, crash},
 	{"crash of all validators", 6, 1, nil, nil, crashAllValidators},
+	{"long outage", 5, 1, (*plan).validators, (*plan).toleratesFaults, longOutage},
 	{"clock skew", 10, 2, (*plan).peers, nil, clockSkew},
 	{"slow disk", 10, 2, (*plan).peers, nil, slowDisk},
 	{"hanging disk", 8, 2, (*plan).peers, nil, hangingDisk},
@@ -51,8 +52,9 @@ var kinds = []kind{
 	{"halted chain", 6, 1, nil, nil, haltedChain},
 	{"contested blocks", 12, 2, nil, (*plan).hasPolicies, contestedBlocks},
 	{kindEmptied, 12, 1, nil, nil, emptySponsors},
-	{"freeze", 10, 2, nil, (*plan).hasPolicies, freeze},
+	{"freeze", 15, 2, nil, (*plan).hasPolicies, freeze},
 	{"receive policy", 8, 1, nil, (*plan).hasPolicies, receivePolicy},
+	{"sponsors under a policy", 30, 1, nil, (*plan).transfersFees, sponsorPolicy},
 	{"seizure", 6, 1, nil, (*plan).inVault, seizure},
 
 	{"exit", 15, 1, (*plan).walletNames, (*plan).inVault, exit},
@@ -62,11 +64,16 @@ var kinds = []kind{
 	{"dishonest payer", 50, 2, nil, nil, dishonestPayer},
 	{"payer outside the protocol", 20, 2, nil, nil, strayingPayer},
 	{kindForeigner, 8, 1, nil, (*plan).inAccounts, foreignPayer},
-	{"flood of payments", 8, 1, nil, func(p *plan) bool { return p.inVault() && p.blockTime >= 3*time.Second }, flood},
+	{"flood of payments", 25, 1, nil, (*plan).mayBuildBacklog, flood},
 	{"forger", 20, 1, nil, nil, forger},
 	{kindCorrupted, 55, 2, (*plan).validators, (*plan).toleratesFaults, dishonestValidator},
 	{"dishonest former committee", 6, 1, nil, nil, formerCommittee},
 	{"dishonest submitter", 18, 1, nil, nil, dishonestSubmitter},
+}
+
+// mayBuildBacklog reports whether payments can be certified much faster than a vault executes them.
+func (p *plan) mayBuildBacklog() bool {
+	return p.inVault() && p.blockTime >= 3*time.Second && p.wealthy() && p.perPayer == noPayerLimit
 }
 
 // toleratesFaults reports whether a quorum remains without the lightest validator.

@@ -90,19 +90,18 @@ func (w *world) checkPromptness() {
 			if !w.wealthy() || p.forged || w.mayBeVoid(p) || w.isFlooded(p.seen, timeOf(p.ValidBefore)) {
 				continue
 			}
-			if problem := cmp.Or(w.slowCertification(p), w.slowSettlement(p)); problem != "" {
+			if problem := cmp.Or(w.slowCertification(p), w.abandoned(p), w.slowSettlement(p)); problem != "" {
 				w.failLocked(checkPrompt, "%s %s", w.describe(p), problem)
 			}
 		}
 	})
 }
 
-// wasWronglyRejected reports whether a payer has reported a payment as REJECTED that a sound quorum has voted for.
+// wasWronglyRejected reports whether a payer has reported a payment as REJECTED that an honest quorum has voted for. Honest
+// validators revise a permanent refusal only for reasons of time, epochs or pruning.
 func (w *world) wasWronglyRejected(p *payment) bool {
-	return isBefore(p.rejected, timeOf(p.ValidBefore-w.minSettle).Add(-2*time.Second)) && len(w.epochs) == 1 && isQuorum(p.epoch.committee, func(i int) bool {
-		h := p.epoch.members[i]
-		return p.votes[i] != nil && h.awake(p.seen.Add(-w.viewLag()), latest(p.rejected, p.holders[i][h]))
-	})
+	return isBefore(p.rejected, timeOf(p.ValidBefore-w.minSettle).Add(-2*time.Second)) && len(w.epochs) == 1 && !w.has(kindPruning) &&
+		w.isHonestPayment(p) && isQuorum(p.epoch.committee, func(i int) bool { return p.votes[i] != nil && !p.epoch.members[i].dishonest })
 }
 
 // isFlooded reports whether a flood may have delayed payments during a period.
@@ -124,6 +123,18 @@ func (w *world) slowCertification(p *payment) string {
 		return "had no QC after " + due.Sub(p.seen).String() + " on a calm network"
 	}
 	return ""
+}
+
+// abandoned describes how a payment that faults had delayed has not got its QC after them, or returns "".
+func (w *world) abandoned(p *payment) string {
+	due := timeOf(p.ValidBefore - w.minSettle)
+	from := due.Add(-5 * time.Second)
+	if p.isCertifiable() || !w.isHonestPayment(p) || len(w.epochs) > 1 || w.perPayer != noPayerLimit || len(p.Parents) > 0 ||
+		!p.seen.Before(from) || due.After(time.Now()) || !w.calm(from.Add(-w.viewLag()), due) || w.chain.disturbed(w.began, due) ||
+		!w.pendingAt(due)(p) || !w.waitsForNothing(p, p.seen) {
+		return ""
+	}
+	return "has got no QC after the faults had ended"
 }
 
 // slowSettlement describes how validators without faults have delayed a payment that waited for nothing else, or returns

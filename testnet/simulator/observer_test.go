@@ -25,6 +25,7 @@ func (w *world) observe(h *host, b *boot) {
 			sightings  []sighting
 			evidence   []*fastpay.Evidence
 			committees []*fastpay.Committee
+			end        uint64 // of the last committee
 		)
 		b.peer.Replica.Read(func(board *fastpay.Board) {
 			board.Changes(version, func(item fastpay.Item) {
@@ -33,6 +34,7 @@ func (w *world) observe(h *host, b *boot) {
 				sightings = append(sightings, s)
 			})
 			version, evidence, committees = board.Version(), board.Evidence(), board.Rules().Committees()
+			end = board.Rules().End(committees[len(committees)-1])
 		})
 		if b.off.Load() {
 			return
@@ -46,7 +48,7 @@ func (w *world) observe(h *host, b *boot) {
 				w.checkStoredQCs(h, sightings)
 			}
 			b.deserted = heldSince(b.deserted, deserted)
-			w.checkCommittees(h, committees)
+			w.checkCommittees(h, committees, end)
 			w.checkConvictions(h, evidence)
 		})
 		select {
@@ -107,7 +109,7 @@ func (w *world) recordSighting(h *host, s sighting, restored bool) {
 	p.ended[h] = heldSince(p.ended[h], s.stage.BadEnd())
 	w.checkStage(h, p, s.stage)
 	b := h.boot()
-	if s.stage == fastpay.StageExpired && b.awaited[p] {
+	if s.stage == fastpay.StageExpired && b.awaited[p] && h.awake(p.proved[h], time.Now()) {
 		b.expiries++
 	}
 	b.awaited[p] = (s.stage == fastpay.StageCertified || s.stage == fastpay.StageQueuedOnchain) && b.skew == 0 && (b.awaited[p] || !restored && w.isPending(p))

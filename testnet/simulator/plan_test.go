@@ -189,6 +189,9 @@ func (p *plan) wealthy() bool { return p.sponsorBalance == ample && p.budget == 
 
 func (p *plan) hasPolicies() bool { return p.fork == devchain.T12 }
 
+// transfersFees reports whether fees are transfers to the sponsors, to which policies apply.
+func (p *plan) transfersFees() bool { return p.fees && !p.inVault() && p.hasPolicies() }
+
 func (p *plan) validators() (names []string) {
 	for i := range p.weights {
 		names = append(names, testnet.ValidatorName(i))

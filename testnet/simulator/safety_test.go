@@ -86,8 +86,13 @@ func (w *world) checkStoredQCs(h *host, restored []sighting) {
 	}
 }
 
-// checkCommittees checks that a peer knows only committees that the operators have chosen.
-func (w *world) checkCommittees(h *host, committees []*fastpay.Committee) {
+// checkCommittees checks that a peer knows only committees that the operators have chosen, and that the last one ends
+// when it must or when a proposal starts.
+func (w *world) checkCommittees(h *host, committees []*fastpay.Committee, end uint64) {
+	startsThen := func(e *epoch) bool { return e.committee.Start() == end }
+	if end != committees[len(committees)-1].End() && !slices.ContainsFunc(w.epochs, startsThen) {
+		w.failLocked(checkValid, "%s ends the epoch at %d, when no proposal starts", h.name, w.clock(end))
+	}
 	for _, c := range committees[1:] {
 		i := slices.IndexFunc(w.epochs, func(e *epoch) bool { return e.committee.ID() == c.ID() })
 		if i < 0 || w.epochs[i].predecessor.successor != w.epochs[i] || c.Start() > w.finalTime() {

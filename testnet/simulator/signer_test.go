@@ -163,6 +163,12 @@ func clonedValidator(w *world, e event, _ dice) {
 	}
 	w.enact(patron, transfer(w.feeToken, addressOf(clone.account), ample))
 	w.powerOn(clone)
-	w.sleep(e.length)
+	began := time.Now()
+	w.sleep(max(e.length, 5*time.Second))
+	w.locked(func() {
+		if clone.boot().ctx.Err() == nil && w.calm(began.Add(-time.Second), time.Now()) && len(w.epochs) == 1 {
+			w.failLocked(checkSigning, "the clone of %s is still running", original.name)
+		}
+	})
 	w.powerOff(clone)
 }

@@ -99,8 +99,11 @@ func (w *world) void(d dice, key *ecdsa.PrivateKey, p *payment) {
 		[]tx76.Call{imitate(p.Recipient, cent+1)},
 		[]tx76.Call{imitate(p.Recipient, p.Amount.Uint64()), imitate(addressOf(w.bystanders[1]), 1)})
 	tx := w.newTransaction(1_500_000, 5*gwei, calls...)
-	if d.chance(70) {
+	switch n := d.IntN(10); {
+	case n < 5:
 		tx.NonceKey, tx.Nonce = p.Lane().NonceKey(p.epoch.committee), p.Seq
+	case n < 8 && w.sleep(w.blocks(2)): // it follows the payment with a smaller one that has the same memo
+		tx.NonceKey, tx.Nonce, tx.Calls = p.Lane().NonceKey(p.epoch.committee), p.Seq+1, []tx76.Call{imitate(p.Recipient, cent+1)}
 	}
 	w.log("the payer competes with %s: %s", short(p.id), errorText(w.send(tx, key)))
 }

@@ -3,7 +3,6 @@ package simulator
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -74,8 +73,9 @@ func (w *world) checkFeeCap(s *submission, p *payment) {
 	if !h.wallet.frugal || w.inVault() || !w.hasOwnGas(h) || !h.rolledBack.IsZero() || slices.ContainsFunc(p.submissions, s.sameHost) {
 		return
 	}
-	if paid := walletGas - w.chain.balances[holding{w.feeToken, h.wallet.address}]; paid > 0 {
-		w.failLocked(checkFeeCap, "%s sponsors %s, although it has already paid %s", h.name, w.describe(p), money(paid))
+	isHeld := func(e *submission) bool { return w.isPending(e.payments[0]) }
+	if walletGas > w.chain.balances[holding{w.feeToken, h.wallet.address}] || slices.ContainsFunc(h.submissions, isHeld) {
+		w.failLocked(checkFeeCap, "%s sponsors %s, although an earlier payment has used up its cap", h.name, w.describe(p))
 	}
 }
 
@@ -168,9 +168,9 @@ func (w *world) batchFault(s *submission) string {
 		case n >= 1 && isNext && len(p.Parents) == 0 && w.chain.periods(p.Sender, frozen).cover(since, s.at) && h.awake(since, s.at) &&
 			!slices.ContainsFunc(s.earlier(h.submissions), func(e *submission) bool { return e.height+2 >= s.height && !slices.Contains(before, e) }):
 			return "the vault has skipped " + short(p.id) + " before, and still does"
-		case n >= 2 && max(s.tip, before[n-1].tip, before[n-2].tip) == usualTip && w.wealthy() &&
-			w.contested.cover(before[n-2].at.Add(-w.blockTime), s.at) && h.sound(before[n-2].at, s.at) && !w.halts.touch(before[n-2].at, s.at):
-			return "other calls have displaced " + short(p.id) + " twice at this tip"
+		case n >= 1 && max(s.tip, before[n-1].tip) == usualTip && w.wealthy() &&
+			w.contested.cover(before[n-1].at.Add(-w.blockTime), s.at) && h.sound(before[n-1].at, s.at) && !w.halts.touch(before[n-1].at, s.at):
+			return "other calls have displaced " + short(p.id) + " at this tip"
 		}
 	}
 	before := s.earlier(h.submissions)
@@ -184,9 +184,9 @@ func (w *world) batchFault(s *submission) string {
 	switch lately := s.at.Add(-w.blocks(6)); {
 	case last.height == s.height && last.gas > s.gas && h.sound(lately, s.at) && slices.ContainsFunc(last.payments, stillOpen):
 		return "it could overtake the previous batch, whose gas limit is higher"
-	case slices.Equal(last.payments, s.payments) && len(s.payments) > 1 && last.gas == s.gas && s.gas > 1_200_000 && last.tip == s.tip &&
-		h.muted.cover(last.at.Add(-w.blocks(6)), s.at) && h.awake(lately, s.at) && !w.executedBetween(last.at, s.at):
-		return "the same batch has missed its turn"
+	case slices.Contains(s.payments, last.payments[0]) && len(s.payments) > 1 && s.gas >= max(last.gas, 1_200_000) && last.tip == s.tip &&
+		h.muted.cover(last.at, s.at) && h.awake(lately, s.at) && !w.executedBetween(last.at.Add(-2*time.Second), s.at):
+		return "a batch of that size has missed its turn"
 	}
 	return ""
 }
@@ -225,26 +225,25 @@ func (w *world) missedFirstTurn(p *payment) string {
 		}
 	}
 	due := ready.Add(800 * time.Millisecond)
-	if ready.IsZero() || len(w.epochs) > 1 || !w.isHonestPayment(p) || !w.waitsForNothing(p, p.seen) || !w.pendingAt(due)(p) ||
+	if ready.IsZero() || len(w.epochs) > 1 || !w.waitsForNothing(p, p.seen) || !w.pendingAt(due)(p) ||
 		len(p.submissions) > 0 && !p.submissions[0].at.After(due) {
 		return ""
 	}
 	return "was not submitted in its first turn"
 }
 
-// missedUrgency describes how a validator has not submitted a payment shortly before it expired, or returns "".
+// missedUrgency describes how a validator has not submitted a payment when it became urgent, or returns "".
 func (w *world) missedUrgency(p *payment) string {
-	end := timeOf(p.ValidBefore)
-	urgent := end.Add(-w.urgency())
-	from := urgent.Add(-2*w.blockTime - time.Second) // an earlier transaction is not resent within a turn
-	if end.After(time.Now()) || !w.pendingAt(end)(p) || !w.waitsForNothing(p, from) {
+	urgent := timeOf(p.ValidBefore).Add(-w.urgency())
+	from, due := urgent.Add(-2*w.blockTime-time.Second), urgent.Add(2*time.Second) // nothing is resent within a turn
+	if due.After(time.Now()) || !w.pendingAt(due)(p) || !w.waitsForNothing(p, from) {
 		return ""
 	}
 	for _, h := range p.epoch.members {
-		sent := func(s *submission) bool { return s.host == h && s.at.After(from) }
-		if isBefore(p.proved[h], urgent) && h.awake(p.seen, end) && h.rolledBack.IsZero() &&
-			!w.chain.periods(addressOf(h.account), penniless).touch(w.began, end) && !slices.ContainsFunc(p.submissions, sent) {
-			return fmt.Sprintf("has expired, and %s has not submitted it when it was urgent", h.name)
+		sent := func(s *submission) bool { return s.host == h && s.at.After(from) && s.at.Before(due) }
+		if isBefore(p.proved[h], urgent) && h.awake(p.seen, due) && h.rolledBack.IsZero() &&
+			!w.chain.periods(addressOf(h.account), penniless).touch(w.began, due) && !slices.ContainsFunc(p.submissions, sent) {
+			return "was not submitted by " + h.name + " when it became urgent"
 		}
 	}
 	return ""

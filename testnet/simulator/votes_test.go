@@ -33,8 +33,10 @@ func (w *world) checkVote(p *payment, vote *fastpay.Certificate, prompt bool) {
 		}
 	}
 	problem := w.timelessFault(p)
-	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.awake(since, time.Now()) && voter.rolledBack.IsZero() {
-		problem = cmp.Or(w.currentFault(p, voter, since), w.laneFault(p, signer, since), w.fundsFault(p, since), w.admissionFault(p, signer, since))
+	// A vote that was stored before a restart is signed regardless of time (rule 1).
+	prompt = prompt && p.seen.After(voter.boot().from) && voter.rolledBack.IsZero()
+	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.awake(since, time.Now()) {
+		problem = cmp.Or(w.currentFault(p, since), w.laneFault(p, signer, since), w.fundsFault(p, since), w.admissionFault(p, signer, since))
 	}
 	if problem != "" {
 		w.failLocked(checkVoting, "%s has voted for %s, although %s", voter.name, w.describe(p), problem)
@@ -101,24 +103,32 @@ func (w *world) isAppointed(committee common.Hash) bool {
 }
 
 // currentFault returns a rule that forbids a vote at every block that has been the newest since a time, or "".
-func (w *world) currentFault(p *payment, voter *host, since time.Time) string {
-	now := time.Now()
-	forbidden := []state{{p.Sender, frozen}, {addressOf(voter.account), penniless}}
-	if w.inVault() {
-		forbidden = append(forbidden, state{p.Sender, exiting}, state{w.vault(), frozen}, state{w.vault(), unbacked})
-	} else {
-		forbidden = append(forbidden, state{p.Recipient, frozen}, state{p.Recipient, refuses}, state{p.feeRecipient(), frozen})
-	}
-	for _, s := range forbidden {
-		if w.chain.periods(s.account, s.name).cover(since, now) {
-			return w.nameOf(s.account) + " " + s.name
-		}
+func (w *world) currentFault(p *payment, since time.Time) string {
+	if problem := w.stateFault(&p.Envelope, since); problem != "" {
+		return problem
 	}
 	switch used := w.chain.lanes[p.Sender]; {
 	case p.Seq < uint64(len(used)) && used[p.Seq].at.Before(since):
 		return "its slot is used"
 	case p.ValidBefore < uint64(since.Unix())+w.leastLeft(p):
 		return "less than min_settle remains"
+	}
+	return ""
+}
+
+// stateFault returns a state of the chain that has forbidden a payment since a time, or "".
+func (w *world) stateFault(env *fastpay.Envelope, since time.Time) string {
+	forbidden := []state{{env.Sender, frozen}}
+	if w.inVault() {
+		forbidden = append(forbidden, state{env.Sender, exiting}, state{w.vault(), frozen}, state{w.vault(), unbacked})
+	} else {
+		sponsor := w.epochOf(env.CommitteeID).committee.FeeRecipient(env.Lane())
+		forbidden = append(forbidden, state{env.Recipient, frozen}, state{env.Recipient, refuses}, state{sponsor, frozen})
+	}
+	for _, s := range forbidden {
+		if (s.name != frozen || env.Asset != otherAsset) && w.chain.periods(s.account, s.name).cover(since, time.Now()) {
+			return w.nameOf(s.account) + " " + s.name
+		}
 	}
 	return ""
 }
@@ -206,10 +216,12 @@ func (w *world) admissionFault(p *payment, signer int, since time.Time) string {
 			newPayees++
 		}
 	}
-	life := time.Duration(p.ValidBefore-min(p.ValidBefore, uint64(since.Unix()))) * time.Second
+	life := time.Until(timeOf(p.ValidBefore)) + time.Duration(w.finalityLag)*w.blockTime + 2*time.Second // by the validator's time
 	backlog := time.Duration(newPayees) * w.blockTime / newPayeesPerBlock
 	switch refilled := uint64(time.Since(began).Hours()*float64(w.perPayer)) + 1; {
 	case p.spare[signer]:
+	case w.chain.periods(addressOf(voter.account), penniless).cover(since, time.Now()):
+		return "its sponsor " + penniless
 	case votes > w.perPayer+refilled:
 		return "its payer has reached the limit"
 	case reserved > w.mostSince(holding{w.feeToken, addressOf(voter.account)}, since):

@@ -131,6 +131,14 @@ func payOnce(w *world, ctx context.Context, h *host, c *client.Client, d dice) e
 	return pay(ctx, c)
 }
 
+// payAtOnce makes a small payment at a moment that an event has chosen.
+func (w *world) payAtOnce(h *host) {
+	w.act(h, "payment", func(ctx context.Context, c *client.Client) error {
+		_, err := c.Pay(ctx, orderOf(addressOf(w.bystanders[0]), cent))
+		return err
+	})
+}
+
 // payOnward pays most of a wallet's money to another, which usually passes it on as soon as it has the QC. The money
 // may return to a wallet that it has passed.
 func payOnward(w *world, ctx context.Context, h *host, c *client.Client, d dice) error {
