@@ -32,9 +32,13 @@ type wallet struct {
 	invoices []string
 	inbox    inbox
 	shared   bool // a second wallet has used its key
+	// refundedTransfers count toward no invoice if their payments arrive later (section 10).
+	refundedTransfers map[income]bool
 }
 
-func newWallet(p *walletPlan) *wallet { return &wallet{walletPlan: p, inbox: newInbox()} }
+func newWallet(p *walletPlan) *wallet {
+	return &wallet{walletPlan: p, inbox: newInbox(), refundedTransfers: make(map[income]bool)}
+}
 
 // income identifies money that a wallet has received. An order for a transfer does not have the payment's id.
 type income struct {
@@ -69,6 +73,7 @@ func (w *world) compareBooks(ctx context.Context, h *host, c *client.Client) err
 	var (
 		unbooked = make(map[income]int)
 		byNote   = make(map[common.Hash]uint64)
+		unsure   = make(map[common.Hash]bool) // by note
 		total    uint64
 		invoices []string
 	)
@@ -79,6 +84,7 @@ func (w *world) compareBooks(ctx context.Context, h *host, c *client.Client) err
 				total += m.amount
 				if p := w.payments.byID[m.id]; p != nil && w.chain.executed[m.id] == m {
 					byNote[p.Note] += m.amount
+					unsure[p.Note] = unsure[p.Note] || h.wallet.refundedTransfers[income{m.from, m.amount}]
 				}
 			}
 		}
@@ -108,7 +114,8 @@ func (w *world) compareBooks(ctx context.Context, h *host, c *client.Client) err
 		if err != nil {
 			return fmt.Errorf("invoice %s: %w", number, err)
 		}
-		if want := byNote[fastpay.NoteHash(number)]; inv.Paid.Uint64() != want {
+		note := fastpay.NoteHash(number)
+		if want := byNote[note]; inv.Paid.Uint64() != want && !unsure[note] {
 			return fmt.Errorf("invoice %s has received %s, but the chain has %s", number, money(inv.Paid.Uint64()), money(want))
 		}
 	}

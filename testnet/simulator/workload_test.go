@@ -208,7 +208,7 @@ func sell(w *world, _ context.Context, h *host, c *client.Client, d dice) error 
 }
 
 // refund refunds one of the newest final orders.
-func refund(w *world, ctx context.Context, _ *host, c *client.Client, d dice) error {
+func refund(w *world, ctx context.Context, h *host, c *client.Client, d dice) error {
 	final, err := c.Orders().List(orders.Final, 3)
 	if err != nil || len(final) == 0 {
 		return err
@@ -217,6 +217,7 @@ func refund(w *world, ctx context.Context, _ *host, c *client.Client, d dice) er
 	refund := client.RefundOrder{Order: o.ID, Amount: uint256.NewInt(between(d, 1, o.Amount.Uint64()))}
 	if o.Transfer != nil {
 		refund.To = addressOf(w.bystanders[1])
+		w.locked(func() { h.wallet.refundedTransfers[income{o.Payer, o.Amount.Uint64()}] = true })
 	}
 	_, _, err = c.Refund(ctx, refund)
 	return err
