@@ -17,6 +17,7 @@ const checkWallet = "wallets follow the rules"
 func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 	env, b, now := tx.Envelope(), h.boot(), time.Now()
 	isRival := func(p *payment) bool { return p.Seq == env.Seq && w.isPending(p) }
+	b.firstDraft = heldSince(b.firstDraft, true)
 	var problem string
 	switch prev := w.payments.byID[env.Prev]; {
 	case now.Sub(b.from) < w.roundTrip:
@@ -68,6 +69,9 @@ func secondWallet(w *world, e event, d dice) {
 	env := w.invent(d, h.boot().key, 0)
 	env.Recipient, env.Payout = addressOf(w.bystanders[0]), false
 	env.Amount.SetOne()
+	if len(env.Parents) == 0 { // a wallet takes a payment with a shorter life for an old one
+		w.locked(func() { env.ValidBefore = min(chainNow()+w.defaultLife, w.finalTime()+w.maxLife-5) })
+	}
 	p := w.sign(h.boot().key, env)
 	if p == nil {
 		return
@@ -83,8 +87,8 @@ func secondWallet(w *world, e event, d dice) {
 // noteRival records whether a wallet that knew its account's history has seen a payment of a second wallet. mu must be
 // held.
 func (w *world) noteRival(h *host, p *payment) {
-	b, since := h.boot(), p.seen.Add(-5*time.Second)
-	if p.byRival && !p.proved[h].IsZero() && b.rivalSeen.IsZero() && b.from.Before(since) && w.calm(since, p.seen) {
+	b := h.boot()
+	if p.byRival && len(p.Parents) == 0 && !p.proved[h].IsZero() && b.rivalSeen.IsZero() && isBefore(b.firstDraft, p.seen.Add(-w.viewLag()-5*time.Second)) {
 		b.rivalSeen = time.Now()
 	}
 }

@@ -65,11 +65,12 @@ type boot struct {
 	mayExit atomic.Bool
 
 	// These fields are guarded by world.mu. Their times are zero until the event has happened.
-	abstains  map[*epoch]time.Time // a validator has received a vote that its disk has lost
-	rivalSeen time.Time            // a wallet has received a payment that another wallet has made from its account
-	deserted  time.Time            // since when all validators of a wallet report that they cannot settle
-	awaited   map[*payment]bool    // payments that the peer has reported as CERTIFIED while they were valid
-	expiries  int                  // the number of those that it has then reported as EXPIRED
+	abstains   map[*epoch]time.Time // a validator has received a vote that its disk has lost
+	firstDraft time.Time            // a wallet has signed a payment, so it knows its account's history
+	rivalSeen  time.Time            // a wallet has received a payment that another wallet has made from its account
+	deserted   time.Time            // since when all validators of a wallet report that they cannot settle
+	awaited    map[*payment]bool    // payments that the peer has reported as CERTIFIED while they were valid
+	expiries   int                  // the number of those that it has then reported as EXPIRED
 }
 
 func (h *host) boot() *boot { return h.current.Load() }

@@ -151,10 +151,10 @@ func (w *world) isHonestPayment(p *payment) bool {
 // batchFault returns a rule of section 11 that forbids a validator's batch, or "".
 func (w *world) batchFault(s *submission) string {
 	h, since := s.host, s.at.Add(-w.viewLag())
-	switch {
+	switch result := w.receipt(s.hash); {
 	case s.gas > maxBatchGas:
 		return "its gas limit is too high"
-	case s.accepted && w.hasReverted(s.hash):
+	case result != nil && result.Status == 0:
 		return "the batch reverts"
 	case s.tip > usualTip && !w.crowded && h.awake(s.boot.from.Add(time.Millisecond), s.at):
 		return "its tip is raised while the blocks have room"
@@ -185,19 +185,21 @@ func (w *world) batchFault(s *submission) string {
 	case last.height == s.height && last.gas > s.gas && h.sound(lately, s.at) && slices.ContainsFunc(last.payments, stillOpen):
 		return "it could overtake the previous batch, whose gas limit is higher"
 	case slices.Contains(s.payments, last.payments[0]) && len(s.payments) > 1 && s.gas >= max(last.gas, 1_200_000) && last.tip == s.tip &&
-		h.muted.cover(last.at, s.at) && h.awake(lately, s.at) && !w.executedBetween(last.at.Add(-2*time.Second), s.at):
+		last.height+2 <= s.height && h.muted.cover(last.at, s.at) && w.receipt(last.hash) == nil &&
+		h.awake(lately, s.at) && !w.executedBetween(last.at.Add(-2*time.Second), s.at):
 		return "a batch of that size has missed its turn"
 	}
 	return ""
 }
 
-// hasReverted reports whether the chain has a receipt that shows a revert.
-func (w *world) hasReverted(hash common.Hash) bool {
-	var receipt *struct{ Status hexutil.Uint64 }
-	if err := w.node.Call(&receipt, "eth_getTransactionReceipt", hash); err != nil && !w.has(kindPruning) {
+type receipt struct{ Status hexutil.Uint64 }
+
+// receipt returns a transaction's receipt, or nil if the chain has none.
+func (w *world) receipt(hash common.Hash) (r *receipt) {
+	if err := w.node.Call(&r, "eth_getTransactionReceipt", hash); err != nil && !w.has(kindPruning) {
 		w.failLocked(checkSimulator, "reading a receipt: %v", err)
 	}
-	return receipt != nil && receipt.Status == 0
+	return r
 }
 
 // executedBetween reports whether the chain has executed a payment between two times.
