@@ -10,7 +10,7 @@ const (
 	window = 6
 )
 
-// state is a state of the whole network. It omits the peers' evidence, which each step chooses anew.
+// state is a state of the whole network. It omits the peers' evidence, which each step chooses again.
 type state struct {
 	votes  [maxHonest]set // by honest validator
 	signed set            // the payments that exist

@@ -64,7 +64,7 @@ type voter struct {
 }
 
 // possibleVotes returns the payments that a validator votes for with at least one choice of evidence. The choice is made
-// anew for each vote, which covers every crash that leaves only the validator's own votes.
+// again for each vote, which covers every crash that leaves only the validator's own votes.
 func (s *search) possibleVotes(v voter) decisions {
 	if d, ok := s.voters[v]; ok {
 		return d

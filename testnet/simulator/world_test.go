@@ -154,7 +154,7 @@ func (w *world) eventually(check string, within time.Duration, problem func() st
 	}
 }
 
-// eventuallyAfterFaults is like eventually, but the bound begins anew while any peer is impaired.
+// eventuallyAfterFaults is like eventually, but the bound begins again while any peer is impaired.
 func (w *world) eventuallyAfterFaults(check string, within time.Duration, problem func() string) {
 	for began := time.Now(); problem() != "" && w.sleep(time.Second); {
 		var calm bool
