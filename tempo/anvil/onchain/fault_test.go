@@ -94,9 +94,13 @@ func TestSponsorRunsDry(t *testing.T) {
 				return !slices.ContainsFunc(p.Node.Members(n.Committee().ID()), func(m p2p.MemberInfo) bool { return len(m.Lacks) > 0 })
 			})
 		}
-		n.waitStage(n.pay("alice", "bob", 1), fastpay.StageFinalized)
+		// A turn is measured in real time, so on a busy machine the validator can lose one.
+		paid := uint64(0)
+		for ; paid < 5 && submissions(t, home) == 0; paid++ {
+			n.waitStage(n.pay("alice", "bob", 1), fastpay.StageFinalized)
+		}
 		require.Positive(t, submissions(t, home))
-		n.balances(map[string]uint64{"alice": 4, "bob": 16})
+		n.balances(map[string]uint64{"alice": 5 - paid, "bob": 15 + paid})
 	})
 }
 

@@ -150,14 +150,13 @@ const sponsorRefresh = 600
 func (s *Settler) watchSponsor(ctx context.Context) {
 	var at fastpay.Block
 	s.cfg.Replica.Read(func(b *fastpay.Board) { at = b.Latest() })
-	low := s.judgeSponsor(health.OK).Severity != health.OK
-	s.conserving = low && s.sponsor.balance() < s.sponsor.peak/2
-	if !low && !s.sponsor.stale.Load() && at.Time < s.sponsor.at.Time+sponsorRefresh {
-		return
+	low := func() bool { return s.judgeSponsor(health.OK).Severity != health.OK }
+	if low() || s.sponsor.stale.Load() || at.Time >= s.sponsor.at.Time+sponsorRefresh {
+		if err := s.sponsor.refresh(ctx, at); err != nil && ctx.Err() == nil {
+			logger.Debugw("reading the sponsor's balance failed", "error", err)
+		}
 	}
-	if err := s.sponsor.refresh(ctx, at); err != nil && ctx.Err() == nil {
-		logger.Debugw("reading the sponsor's balance failed", "error", err)
-	}
+	s.conserving = low() && s.sponsor.balance() < s.sponsor.peak/2
 }
 
 // follow applies the Board's changes and returns the payments that are newly open.

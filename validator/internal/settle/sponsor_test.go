@@ -85,6 +85,12 @@ func TestAnEmptySponsorIsFilledUp(t *testing.T) {
 	require.Equal(t, health.Down, judged(1, 0))
 	require.Equal(t, health.OK, judged(2, 1<<60))
 	require.Equal(t, health.OK, judged(3, 0), "a sufficient balance is read only occasionally")
+
+	s.sponsor.stale.Store(true)
+	require.Equal(t, health.Down, judged(4, 0))
+	require.True(t, s.conserving)
+	require.Equal(t, health.OK, judged(5, 1<<60))
+	require.False(t, s.conserving, "the validator takes its next turn")
 }
 
 // Attempts are remembered for the most recent expired or conflicted payments, but not for executed ones.
