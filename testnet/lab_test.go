@@ -252,7 +252,10 @@ func outcome(t *testing.T, p *testnet.Peer, id fastpay.ID) (block uint64) {
 func waitBlocks(t *testing.T, ctx context.Context, p *testnet.Peer, n uint64) {
 	t.Helper()
 	var from uint64
-	p.Replica.Read(func(b *fastpay.Board) { from = b.Latest().Number })
+	waitBoard(t, ctx, p, "its first block", func(b *fastpay.Board) bool { // a restarted peer has none yet
+		from = b.Latest().Number
+		return b.Latest() != fastpay.Block{}
+	})
 	waitBoard(t, ctx, p, "blocks", func(b *fastpay.Board) bool { return b.Latest().Number >= from+n })
 }
 

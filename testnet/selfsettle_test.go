@@ -207,10 +207,6 @@ func TestPayeeKeepsItsFeeCap(t *testing.T) {
 		waitBlocks(t, ctx, bob, 20)
 		require.Equal(t, fastpay.StageCertified, stage(bob, id))
 		condition := conditionOf(t, bob, "self-settlement")
-		for i := 0; i < 10 && condition.Severity == health.OK; i++ {
-			waitBlocks(t, ctx, bob, 1)
-			condition = conditionOf(t, bob, "self-settlement")
-		}
 		require.Equal(t, health.Degraded, condition.Severity)
 		require.Contains(t, condition.Text, "left under the fee cap")
 	})
