@@ -21,7 +21,7 @@ var wallets = []mutant{
 		otherSigners.skip("check", "if id, found :=")),
 	behavior("after-rejected", "5.5: a wallet signs nothing on top of a rejected payment",
 		planner.first("checkPredecessors", "return nil")),
-	behavior("lane-gap", "5.5: a wallet signs nothing below a payment whose predecessor is missing",
+	decision("lane-gap", "5.5: a wallet signs nothing below a payment whose predecessor is missing",
 		ledgerPlan.never("nextSlot", "plan.Seq < g.top()")),
 	behavior("wallet-expiry", "5.6: a wallet's payment expires with its credits",
 		planner.never("expiry", "plan.Expiry > 0")),

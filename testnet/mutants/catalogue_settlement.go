@@ -45,7 +45,7 @@ var settlement = []mutant{
 		boardClosure.never("resolve", "c.gaps")),
 	decision("closure-successor", "4.7: a balance that covers a payment does not vouch for its successor",
 		boardClosure.never("add", "c.board.records[below].funded")),
-	behavior("full-slot", "4.7: a full slot takes the predecessor of a certified payment",
+	decision("full-slot", "4.7: a full slot takes the predecessor of a certified payment",
 		file("fastpay/board.go").always("addTx", "!inherits")),
 
 	behavior("waves", "4.7: a payment is sent in a later wave than a credit from another lane",

@@ -45,7 +45,7 @@ var voting = []mutant{
 	decision("void-position", "4.2 rule 5: a void payment is no position",
 		laneView.never("position", "rec.tx.env.Restart < floor"),
 		ledger.never("checkPrefix", "at.tx.env.Restart != tx.env.Restart"),
-		ledger.replace("checkTimes", "below != nil", "below != nil && below.first.tx.env.Restart == tx.env.Restart")),
+		ledger.before("checkTimes", "if below != nil", "if below != nil && below.first.tx.env.Restart != tx.env.Restart { return nil }")),
 	decision("min-settle", "4.2 rule 6: min_settle remains until the expiry",
 		ledger.never("checkTimes", "vb <= now"), ledger.never("checkTimes", "vb-now < rules.LeastLeft(l.committee, vb)")),
 	decision("max-life", "4.2 rule 6: a payment expires within max_life",

@@ -3,6 +3,7 @@
 package search
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -27,6 +28,7 @@ type observer struct {
 	evidence
 	ledger  ledger // at the newest block
 	history history
+	crowded bool // every slot is full of other payments
 }
 
 // history is the way in which a follower has reached the newest block.
@@ -45,10 +47,10 @@ func (h history) String() string {
 func (n *network) newFollower(o observer) *follower {
 	newest := fastpay.Block{Number: newestBlock, Time: timeOf(o.ledger.tick)}
 	if o.history == started {
-		return n.startFollower(o.evidence, o.ledger, newest)
+		return n.startFollower(o, o.ledger, newest)
 	}
 	first := fastpay.Block{Number: firstBlock, Time: timeOf(0)}
-	f := n.startFollower(o.evidence, n.firstLedger(), first)
+	f := n.startFollower(o, n.firstLedger(), first)
 	f.answer()
 	view := fastpay.ChainView{Latest: newest, Finalized: first}
 	if o.history == followed {
@@ -63,10 +65,23 @@ func (n *network) newFollower(o observer) *follower {
 	return f
 }
 
-func (n *network) startFollower(e evidence, l ledger, at fastpay.Block) *follower {
-	f := &follower{n.newPeer(evidence{}), l}
+func (n *network) startFollower(o observer, l ledger, at fastpay.Block) *follower {
+	perSlot := maxPayments
+	if o.crowded {
+		perSlot = 0
+	}
+	f := &follower{n.emptyPeer(perSlot), l}
 	f.board.ApplyChain(fastpay.ChainView{Latest: at, Finalized: at})
-	f.receive(e)
+	if !o.crowded {
+		f.receive(o.evidence)
+		return f
+	}
+	f.receive(evidence{qcs: o.qcs})
+	for _, i := range slices.Backward(slices.Collect(o.txs.all())) { // a peer fetches a predecessor after its successor
+		if err := f.board.AddTx(f.payments[i].tx); !errors.Is(err, fastpay.ErrBusy) {
+			f.stored(err)
+		}
+	}
 	return f
 }
 

@@ -69,6 +69,7 @@ func (s *search) checkProgress(st *state, now situation) {
 		if now.certified == 0 || !s.checked.progress.first(k) {
 			continue
 		}
+		s.checkRestoredWallet(k)
 		tx, committee, err := s.plan(planKey{evidence{qcs: k.certified, txs: k.signed}, k.snapshot, 1})
 		if err != nil {
 			continue
@@ -79,6 +80,18 @@ func (s *search) checkProgress(st *state, now situation) {
 		}
 		if err := s.newPeer(evidence{k.promised, k.certified, k.signed}).decide(tx, committee, s.snapshots[k.snapshot]); free && err != nil {
 			s.violate("a validator with votes for %s refuses the payment that follows the certified %s: %v", s.names(k.promised), s.names(k.certified), err)
+		}
+	}
+}
+
+// checkRestoredWallet checks that a wallet which holds only one live QC of its lane signs no rival of the payments that
+// this QC certifies.
+func (s *search) checkRestoredWallet(v voter) {
+	for i := range s.live(&s.accounts.values[v.snapshot], v.certified).all() {
+		if p := s.payments[i]; p.from == alice {
+			if tx, _, err := s.plan(planKey{evidence{qcs: only(i)}, v.snapshot, 1}); err == nil && tx.Seq() <= uint64(p.seq) {
+				s.violate("I10: a wallet with the QC of %s signs a payment for slot %d", p.name, tx.Seq())
+			}
 		}
 	}
 }

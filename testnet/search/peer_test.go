@@ -29,13 +29,19 @@ type peer struct {
 }
 
 func (n *network) newPeer(e evidence) *peer {
+	p := n.emptyPeer(maxPayments)
+	p.receive(e)
+	return p
+}
+
+// emptyPeer returns a peer that stores at most perSlot uncertified payments for a slot.
+func (n *network) emptyPeer(perSlot int) *peer {
 	limits := fastpay.DefaultBoardLimits()
-	limits.PerSlot = maxPayments
+	limits.PerSlot = perSlot
 	p := &peer{network: n, board: fastpay.NewBoard(n.rules, limits)}
 	for _, c := range n.committees {
 		p.ledgers = append(p.ledgers, fastpay.NewLedger(p.board, c))
 	}
-	p.receive(e)
 	return p
 }
 

@@ -97,11 +97,12 @@ func (g *generator) place(p *spec) {
 	case g.ticks > 0 && g.chance(30): // a new generation, with or without a restart
 		p.restart = 1 + g.below(g.ticks)
 		p.expiry = p.restart + 1 + g.below(2)
-		if len(lane) > 0 && g.chance(30) {
+		opens := 80
+		if len(lane) > 0 && g.chance(40) {
 			below := pick(g.Rand, lane)
-			p.seq, p.prev = below.seq+1, below.name
+			p.seq, p.prev, opens = below.seq+1, below.name, 40
 		}
-		if g.chance(80) {
+		if g.chance(opens) {
 			p.prev = restart
 		}
 	case len(lane) > 0 && g.chance(70): // a successor

@@ -67,7 +67,7 @@ func (s *search) checkPayees(now situation, at, head ledger) {
 		}
 		for _, txs := range [...]set{0, now.signed} {
 			for _, h := range [...]history{started, followed, awaitsFinality} {
-				o := observer{evidence{qcs: qcs, txs: txs}, at, h}
+				o := observer{evidence: evidence{qcs: qcs, txs: txs}, ledger: at, history: h}
 				for _, r := range s.acceptedBy(o) {
 					if failure := s.failure(settlement{r, now.certified, head}); failure != "" {
 						s.violate("I11: a payee with %s, which %s at tick %d, accepts %s", s.describe(o.evidence), h, at.tick, failure)
@@ -136,9 +136,10 @@ func (f *follower) rely(i int, closure []*fastpay.Tx) reliance {
 	return reliance{i, string(order), tickOf(deadline)}
 }
 
-// checkValidators checks that validators can settle each certified payment whose predecessors are live. They hold every
+// checkValidators checks that validators can settle each certified payment whose predecessors are live. They receive every
 // signed payment, including refused ones. Of the QCs they hold either all, or only that of the payment and those of cited
-// payments, which its voters had to store: the dishonest validator may withhold the last vote of any other QC.
+// payments, which its voters had to store: the dishonest validator may withhold the last vote of any other QC. A validator
+// whose slots are full also lacks the cited payments that are executed.
 func (s *search) checkValidators(certified, signed set, head ledger) {
 	var cited set
 	for i := range certified.all() {
@@ -148,11 +149,15 @@ func (s *search) checkValidators(certified, signed set, head ledger) {
 		if !s.livePath(&head.accounts, i) {
 			continue
 		}
-		for _, qcs := range [...]set{certified, only(i) | cited} {
-			for _, h := range [...]history{started, followed} {
-				o := observer{evidence{qcs: qcs, txs: signed}, head, h}
+		for _, o := range [...]observer{
+			{evidence: evidence{qcs: certified}},
+			{evidence: evidence{qcs: only(i) | cited}},
+			{evidence: evidence{qcs: only(i) | cited&^head.used}, crowded: true},
+		} {
+			for _, o.history = range [...]history{started, followed} {
+				o.txs, o.ledger = signed, head
 				if failure := s.validatorFailure(o, certified, i); failure != "" {
-					s.violate("I11: a validator with %s, which %s, %s", s.describe(o.evidence), h, failure)
+					s.violate("I11: a validator with %s (full slots: %t), which %s, %s", s.describe(o.evidence), o.crowded, o.history, failure)
 				}
 			}
 		}
@@ -167,6 +172,11 @@ func (s *search) validatorFailure(o observer, certified set, i int) string {
 	f.untilAnswered(func() { closure, complete = f.board.PendingClosureBut(p.tx.ID(), math.MaxInt, nil) })
 	if !complete {
 		return "finds no complete closure for " + p.name
+	}
+	for _, tx := range closure {
+		if part := f.byID[tx.ID()]; !s.livePath(&o.ledger.accounts, part) {
+			return fmt.Sprintf("sends %s only after %s, which no node accepts", p.name, s.payments[part].name)
+		}
 	}
 	if s.vault {
 		if failure := f.cosignFailure(closure); failure != "" {

@@ -125,7 +125,7 @@ func (s *search) readyPayments(now situation) set {
 	if ok {
 		return ready
 	}
-	f := s.newFollower(observer{evidence{qcs: now.certified, txs: now.signed}, s.chain.values[now.block].ledger, started})
+	f := s.newFollower(observer{evidence: evidence{qcs: now.certified, txs: now.signed}, ledger: s.chain.values[now.block].ledger})
 	f.untilAnswered(func() {
 		ready = 0
 		for i := range now.certified.all() {

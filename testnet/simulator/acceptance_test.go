@@ -34,10 +34,11 @@ func (w *world) checkAcceptance(h *host, p *payment, stage fastpay.Stage, at tim
 }
 
 // wasOvertaken reports whether a wallet that held the QCs of a payment and its successor has accepted the executed
-// successor first.
+// successor first. If both were executed while it was off, it fetches their QCs together.
 func (w *world) wasOvertaken(h *host, p *payment) bool {
 	return h.rolledBack.IsZero() && slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
-		return next.Prev == p.id && next.Recipient == p.Recipient && next.accepted.IsZero() && isBefore(p.proved[h], next.ordered)
+		together := !w.pendingAt(h.boot().from)(next) && !p.proved[h].IsZero() && p.proved[h].Equal(next.ordered)
+		return next.Prev == p.id && next.Recipient == p.Recipient && next.accepted.IsZero() && (isBefore(p.proved[h], next.ordered) || together)
 	})
 }
 

@@ -157,18 +157,38 @@ func contestedBlocks(w *world, e event, d dice) {
 	w.locked(func() { s.to = time.Now().Add(w.blocks(1) + 4*time.Second) })
 }
 
-// emptySponsors takes the money out of some or all sponsors' accounts, and returns it later.
+// emptySponsors takes the money out of some or all sponsors' accounts, and returns it later. Some payments are waiting
+// for votes by then.
 func emptySponsors(w *world, e event, d dice) {
-	hosts := some(d, w.honest(p2p.RoleValidator), pick(d, 50, 100))
+	var payees []common.Address
+	for _, h := range some(d, w.honest(p2p.RoleClient)[1:3], 70) {
+		payees = append(payees, h.wallet.address)
+	}
+	w.drain(some(d, w.honest(p2p.RoleValidator), pick(d, 50, 100)), 0, func() {
+		w.sleep(e.length)
+		w.payEach(w.richWallet(), payees...)
+	})
+}
+
+// nearlyEmptySponsors leaves the sponsors less than the payments cost that the validators certify at that moment.
+func nearlyEmptySponsors(w *world, e event, d dice) {
+	w.drain(w.honest(p2p.RoleValidator), 3*leastGas, func() {
+		w.payEach(w.richWallet(), newAddresses(d, 24)...)
+		w.sleep(max(e.length, 25*time.Second))
+	})
+}
+
+// drain leaves some units in the accounts of sponsors from the next block until meanwhile returns.
+func (w *world) drain(hosts []*host, left int64, meanwhile func()) {
 	w.mute(func() {
 		w.awaitBlock()
 		for _, h := range hosts {
-			var held int64
-			w.locked(func() { held = w.gasOf(h) })
-			w.log("the sponsor of %s is emptied", h.name)
-			w.must(w.send(w.newTransaction(1_000_000, 2_000*gwei, transfer(w.feeToken, addressOf(patron), uint64(held))), h.account))
+			var taken int64
+			w.locked(func() { taken = max(0, w.gasOf(h)-left) })
+			w.log("the sponsor of %s loses %s", h.name, money(taken))
+			w.must(w.send(w.newTransaction(1_000_000, 2_000*gwei, transfer(w.feeToken, addressOf(patron), uint64(taken))), h.account))
 		}
-		w.sleep(e.length)
+		meanwhile()
 		for _, h := range hosts {
 			w.transact(patron, transfer(w.feeToken, addressOf(h.account), w.sponsorBalance))
 		}

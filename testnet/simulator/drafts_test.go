@@ -30,6 +30,8 @@ func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 		problem = "its predecessor is REJECTED"
 	case h.wallet.frugal && env.Fee.Uint64() > w.baseFee():
 		problem = "its fee is above the wallet's maximum"
+	case w.lacksOwnFee(h, &env):
+		problem = "the money is needed for a settlement that it sponsors"
 	case h.awake(now.Add(-w.viewLag()), now):
 		problem = w.stateFault(&env, now.Add(-w.viewLag()))
 	}
@@ -38,8 +40,25 @@ func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 	}
 }
 
-// checkRefusal checks that a wallet has a reason to postpone a payment that its user asked for at a time.
+// checkSent checks that a wallet's payments have reached a validator, if there has been no obstacle for some seconds. mu
+// must be held.
+func (w *world) checkSent(h *host) {
+	from, now := time.Now().Add(-3*time.Second), time.Now()
+	if !h.awake(from, now) || len(w.epochs) > 1 || !slices.ContainsFunc(w.epochs[0].members, func(v *host) bool { return v.awake(from, now) }) {
+		return
+	}
+	for id, valid := range h.boot().unsent {
+		if valid && w.payments.byID[id] == nil && w.payments.drafts[id].Before(from) {
+			w.failLocked(checkWallet, "%s has not sent %s to any validator", h.name, short(id))
+		}
+	}
+}
+
+// checkRefusal checks that a wallet has a reason to refuse a payment to another wallet, which its user asked for at a time.
 func (w *world) checkRefusal(h *host, asked time.Time, err error) {
+	if errors.Is(err, fastpay.ReceivePolicy) {
+		w.fail(checkWallet, "%s refuses to pay a wallet, which has no receive policy: %v", h.name, err)
+	}
 	if !errors.Is(err, fastpay.TemporaryUnavailable) {
 		return
 	}

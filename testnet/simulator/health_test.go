@@ -29,6 +29,7 @@ func (w *world) watchHealth() {
 		for _, h := range w.honest() {
 			w.checkAlarms(h)
 			w.checkProposals(h)
+			w.locked(func() { w.checkSent(h) })
 			if len(w.events) == 0 {
 				if problem := w.falseAlarm(h); problem != "" {
 					w.fail(checkFalseAlarm, "%s", problem)

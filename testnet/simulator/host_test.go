@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -24,9 +25,11 @@ type host struct {
 	wallet   *wallet           // nil unless it is a client
 	disk     *disk
 	node     atomic.Pointer[nodeState]
+	replaced sync.Map       // the hashes of transactions that its node has changed, by the hash that the peer knows
 	original *host          // the validator of which it is a clone, or nil
 	signs    wake.Broadcast // a validator has asked its signer for a signature
 	accepts  wake.Broadcast // a wallet has accepted a payment at CERTIFIED
+	submits  wake.Broadcast // it has sent a transaction that settles payments
 
 	// Events hold these while they use the host, its chain node and its link.
 	operating, nodeInUse, linkInUse chan struct{}
@@ -67,6 +70,7 @@ type boot struct {
 	// These fields are guarded by world.mu. Their times are zero until the event has happened.
 	abstains   map[*epoch]time.Time // a validator has received a vote that its disk has lost
 	firstDraft time.Time            // a wallet has signed a payment, so it knows its account's history
+	unsent     map[fastpay.ID]bool  // a wallet's valid payments that no other peer has held
 	rivalSeen  time.Time            // a wallet has received a payment that another wallet has made from its account
 	deserted   time.Time            // since when all validators of a wallet report that they cannot settle
 	awaited    map[*payment]bool    // payments that the peer has reported as CERTIFIED while they were valid
@@ -95,7 +99,10 @@ func (w *world) host(name string) (h *host) {
 }
 
 func (w *world) newBoot(h *host) {
-	b := &boot{span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
+	b := &boot{
+		span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey,
+		abstains: make(map[*epoch]time.Time), unsent: make(map[fastpay.ID]bool), awaited: make(map[*payment]bool),
+	}
 	b.mayExit.Store(h.original != nil)
 	b.ctx, b.stop = context.WithCancel(w.ctx)
 	h.boots = append(h.boots, b)

@@ -2,11 +2,13 @@ package simulator
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // crash cuts a host's power, often at a moment at which that is likely to lose something.
@@ -42,6 +44,17 @@ func longOutage(w *world, e event, d dice) {
 		w.sleep(21 * time.Second)
 		w.work(d, 8*time.Second, time.Second)
 		w.sleep(5 * time.Second)
+		w.powerOn(h)
+	})
+}
+
+// absentPayee has a wallet receive several payments from one payer while it is off.
+func absentPayee(w *world, e event, d dice) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		w.powerOff(h)
+		w.payEach(w.otherWallet(h, d), slices.Repeat([]common.Address{h.wallet.address}, between(d, 2, 6))...)
+		w.sleep(e.length)
 		w.powerOn(h)
 	})
 }

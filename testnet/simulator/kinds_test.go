@@ -31,7 +31,8 @@ var kinds = []kind{
 
 	{"crash", 25, 4, (*plan).peers, nil, crash},
 	{"crash of all validators", 6, 1, nil, nil, crashAllValidators},
-	{"long outage", 5, 1, (*plan).validators, (*plan).toleratesFaults, longOutage},
+	{"absent payee", 8, 1, (*plan).walletNames, nil, absentPayee},
+	{"long outage", 10, 1, (*plan).validators, (*plan).toleratesFaults, longOutage},
 	{"clock skew", 10, 2, (*plan).peers, nil, clockSkew},
 	{"slow disk", 10, 2, (*plan).peers, nil, slowDisk},
 	{"hanging disk", 8, 2, (*plan).peers, nil, hangingDisk},
@@ -52,9 +53,11 @@ var kinds = []kind{
 	{"halted chain", 6, 1, nil, nil, haltedChain},
 	{"contested blocks", 12, 2, nil, (*plan).hasPolicies, contestedBlocks},
 	{kindEmptied, 12, 1, nil, nil, emptySponsors},
+	{"nearly empty sponsors", 10, 1, nil, (*plan).inVault, nearlyEmptySponsors},
+	{"underestimated gas", 8, 1, nil, (*plan).inVault, underestimatedGas},
 	{"freeze", 15, 2, nil, (*plan).hasPolicies, freeze},
 	{"receive policy", 8, 1, nil, (*plan).hasPolicies, receivePolicy},
-	{"sponsors under a policy", 30, 1, nil, (*plan).transfersFees, sponsorPolicy},
+	{"sponsors under a policy", 50, 1, nil, (*plan).transfersFees, sponsorPolicy},
 	{"seizure", 6, 1, nil, (*plan).inVault, seizure},
 
 	{"exit", 15, 1, (*plan).walletNames, (*plan).inVault, exit},

@@ -66,6 +66,7 @@ const (
 	refuses   = "refuses transfers"
 	exiting   = "has a pending exit"
 	penniless = "has no fee token"
+	poor      = "may lack the gas for one payment"
 	strayed   = "acts outside the protocol"
 	unbacked  = "holds less than it owes"
 	floods    = "floods the network"
@@ -212,6 +213,7 @@ func (w *world) readBlocks() error {
 	for _, h := range w.order {
 		if h.account != nil {
 			w.setState(addressOf(h.account), penniless, w.gasOf(h) == 0)
+			w.setState(addressOf(h.account), poor, w.inVault() && w.gasOf(h) < leastGas)
 		}
 	}
 	if w.inVault() {

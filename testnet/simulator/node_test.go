@@ -3,6 +3,7 @@ package simulator
 import (
 	"bytes"
 	"cmp"
+	"crypto/ecdsa"
 	"encoding/json"
 	"errors"
 	"io"
@@ -17,6 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
 )
@@ -34,6 +36,7 @@ const (
 	dropping          // it accepts transactions and discards them
 	refusing          // it refuses transactions
 	choosy            // it refuses some transactions
+	starving          // a transaction has half of its gas limit, as if the chain's gas costs had doubled
 )
 
 // nodeState is the current fault of a chain node.
@@ -130,6 +133,13 @@ func (n *node) send(state *nodeState, call rpcCall, request int) (answer map[str
 		return nil, err
 	}
 	w, hash := n.world, tx.Hash()
+	s := &submission{host: n.host, boot: n.boot, request: request, hash: hash, starved: state.mode == starving}
+	if s.starved {
+		if s.hash, call.Params[0], err = halveGas(*tx, n.host.account); err != nil {
+			return nil, err
+		}
+		n.host.replaced.Store(hash, s.hash)
+	}
 	answer = map[string]any{"jsonrpc": "2.0", "id": call.ID}
 	switch discards := state.mode == dropping || state.mode == stuck || state.mode == rewound; {
 	case state.mode == refusing, discards && !w.mayLoseTransactions(), state.mode == choosy && (uint64(hash[0])+n.chain.Height())%3 == 0:
@@ -141,12 +151,23 @@ func (n *node) send(state *nodeState, call rpcCall, request int) (answer map[str
 		if err := errors.Join(err, json.Unmarshal(reply, &answer)); err != nil {
 			return nil, err
 		}
-		answer["id"] = call.ID
+		if answer["id"] = call.ID; answer["error"] == nil {
+			answer["result"] = hash
+		}
 	}
-	w.locked(func() {
-		w.recordSubmission(&submission{host: n.host, boot: n.boot, request: request, accepted: answer["error"] == nil}, tx)
-	})
+	s.accepted = answer["error"] == nil
+	w.locked(func() { w.recordSubmission(s, tx) })
 	return answer, nil
+}
+
+// halveGas signs a transaction again with half of its gas limit, and returns it as the parameter of a call.
+func halveGas(tx tx76.Transaction, key *ecdsa.PrivateKey) (hash common.Hash, param json.RawMessage, err error) {
+	tx.Gas /= 2
+	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), key); err != nil {
+		return hash, nil, err
+	}
+	param, err = json.Marshal(hexutil.Bytes(tx.Encode()))
+	return tx.Hash(), param, err
 }
 
 // mayLoseTransactions reports whether a node may accept a transaction and then lose it, which fifo = true rules out in
@@ -165,10 +186,18 @@ func (n *node) forward(state *nodeState, call rpcCall) (json.RawMessage, error) 
 	if err != nil {
 		return nil, err
 	}
+	var sent, mined []byte
+	if call.Method == "eth_getTransactionReceipt" {
+		asked := common.HexToHash(strings.Trim(string(call.Params[0]), `"`))
+		if replacement, found := n.host.replaced.Load(asked); found {
+			sent, mined = []byte(asked.Hex()), []byte(replacement.(common.Hash).Hex())
+		}
+	}
+	body = bytes.ReplaceAll(body, sent, mined)
 	request, recorder := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(body)), httptest.NewRecorder()
 	request.Header.Set("Content-Type", "application/json")
 	n.next.ServeHTTP(recorder, request)
-	return recorder.Body.Bytes(), nil
+	return bytes.ReplaceAll(recorder.Body.Bytes(), mined, sent), nil
 }
 
 // resolveTags replaces the block tags among parameters by the numbers that they have at a node with the given height.
@@ -195,7 +224,7 @@ func (w *world) breakNode(h *host, mode nodeMode, lag uint64, length time.Durati
 	}
 	defer func() { <-h.nodeInUse }()
 	during := w.impair
-	if mode == dropping && w.mayLoseTransactions() {
+	if mode == starving || mode == dropping && w.mayLoseTransactions() {
 		during = w.mute
 	}
 	during(func() {
@@ -207,8 +236,29 @@ func (w *world) breakNode(h *host, mode nodeMode, lag uint64, length time.Durati
 
 // validatorsCannotSubmit lets the validators vote while none of them can settle.
 func validatorsCannotSubmit(w *world, e event, d dice) {
+	var users sync.WaitGroup
+	mode, length := pick(d, dropping, dropping, refusing, choosy, choosy), max(e.length, pick(d, 0, time.Duration(w.maxLife)*time.Second))
+	if payees := newAddresses(d, 6); mode == choosy {
+		users.Go(func() { w.payEach(w.richWallet(), payees...) })
+	}
+	for _, h := range w.honest(p2p.RoleClient) {
+		if to := newAddress(d); w.gasInAsset && !w.inVault() {
+			users.Go(func() { w.spendWhileSettling(h, to, length) })
+		}
+	}
+	w.breakValidatorNodes(mode, length)
+	users.Wait()
+}
+
+// underestimatedGas makes batches run out of gas.
+func underestimatedGas(w *world, e event, d dice) {
+	payees := newAddresses(d, 2)
+	w.users.Go(func() { w.payEach(w.richWallet(), payees...) })
+	w.breakValidatorNodes(starving, e.length)
+}
+
+func (w *world) breakValidatorNodes(mode nodeMode, length time.Duration) {
 	var faults sync.WaitGroup
-	mode, length := pick(d, dropping, dropping, refusing, choosy), max(e.length, pick(d, 0, time.Duration(w.maxLife)*time.Second))
 	for _, h := range w.honest(p2p.RoleValidator) {
 		faults.Go(func() { w.breakNode(h, mode, 0, length) })
 	}

@@ -64,6 +64,11 @@ func newPayments() payments {
 
 func (p *payment) debit() int64 { return int64(p.Amount.Uint64() + p.Fee.Uint64()) }
 
+// maxCost returns the most that the gas of its transaction costs in ordinary accounts.
+func (p *payment) maxCost() int64 {
+	return int64(p.MaxFee.Uint64() * p.epoch.committee.Gas().Limit / 1e12)
+}
+
 // feeRecipient returns the account that receives the fee in ordinary accounts, or zero.
 func (p *payment) feeRecipient() common.Address { return p.epoch.committee.FeeRecipient(p.Lane()) }
 

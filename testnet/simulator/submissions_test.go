@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -27,6 +28,9 @@ const (
 	maxUnchecked = 8
 )
 
+// leastGas is a balance that pays for a batch with any one payment, except a payout.
+const leastGas = 15_000
+
 // submission is a transaction that settles payments.
 type submission struct {
 	host     *host
@@ -37,6 +41,7 @@ type submission struct {
 	hash     common.Hash
 	gas, tip uint64
 	accepted bool
+	starved  bool // the node has halved its gas limit
 	payments []*payment
 	// unfunded means that the payer of a transaction in ordinary accounts has had neither the money nor any credit.
 	unfunded bool
@@ -44,7 +49,7 @@ type submission struct {
 
 // recordSubmission records a transaction that a peer has sent, if it settles payments. mu must be held.
 func (w *world) recordSubmission(s *submission, tx *tx76.Transaction) {
-	s.at, s.height, s.hash, s.gas, s.tip = time.Now(), w.chain.height(), tx.Hash(), tx.Gas, tx.MaxPriorityFeePerGas.Uint64()
+	s.at, s.height, s.gas, s.tip = time.Now(), w.chain.height(), tx.Gas, tx.MaxPriorityFeePerGas.Uint64()
 	for _, p := range w.payments.all {
 		if input := tx.Calls[0].Input; w.inVault() && bytes.Contains(input, p.tx.Signature()[:32]) || !w.inVault() && bytes.HasSuffix(input, p.id[:]) {
 			s.payments = append(s.payments, p)
@@ -65,6 +70,38 @@ func (w *world) recordSubmission(s *submission, tx *tx76.Transaction) {
 	s.host.submissions = append(s.host.submissions, s)
 	w.logLocked("%s submits %d payments from %s on, with %d gas at %.1f gwei: accepted %t",
 		s.host.name, len(s.payments), short(p.id), s.gas, float64(s.tip)/gwei, s.accepted)
+	if w.lacksOwnFee(s.host, nil) {
+		w.failLocked(checkFeeCap, "%s sponsors %s with money that it lacks or has promised", s.host.name, w.describe(p))
+	}
+	s.host.submits.Notify()
+}
+
+// lacksOwnFee reports whether a wallet cannot pay both for its pending payments, followed by next if that is not nil, and
+// for a transaction that it sponsors. mu must be held.
+func (w *world) lacksOwnFee(h *host, next *fastpay.Envelope) bool {
+	since := time.Now().Add(-w.viewLag())
+	i := slices.IndexFunc(h.submissions, func(s *submission) bool { return s.boot == h.boot() && w.isPending(s.payments[0]) })
+	if i < 0 || h.wallet == nil || w.inVault() || !w.gasInAsset || !h.soleWriter() || !h.awake(since, time.Now()) {
+		return false
+	}
+	free, cited := w.mostSince(w.funds(h.wallet.address), since), make(map[fastpay.ID]bool)
+	count := func(env *fastpay.Envelope, pending bool) {
+		for _, id := range env.Parents {
+			if credit := w.payments.byID[id]; credit != nil && !cited[id] && w.chain.executed[id] == nil {
+				free, cited[id] = free+int64(credit.Amount.Uint64()), true
+			}
+		}
+		if pending {
+			free -= int64(env.Amount.Uint64() + env.Fee.Uint64())
+		}
+	}
+	for _, own := range w.payments.bySender[h.wallet.address] {
+		count(&own.Envelope, w.isPending(own) && own.ended[h].IsZero())
+	}
+	if next != nil {
+		count(next, true)
+	}
+	return free < h.submissions[i].payments[0].maxCost()
 }
 
 // checkFeeCap checks that a frugal wallet, whose cap covers one payment, has paid for no earlier one. mu must be held.
@@ -102,10 +139,16 @@ func (w *world) checkSubmissions() {
 			}
 		}
 		for _, p := range w.payments.all {
-			if w.inVault() || !w.wealthy() || p.forged || w.mayBeVoid(p) {
+			if p.forged || w.mayBeVoid(p) {
 				continue
 			}
-			if problem := cmp.Or(w.missedFirstTurn(p), w.missedUrgency(p)); problem != "" {
+			problem := w.missedPush(p)
+			if w.inVault() {
+				problem = cmp.Or(problem, w.missedAllTurns(p))
+			} else if w.wealthy() {
+				problem = cmp.Or(problem, w.missedFirstTurn(p), w.missedUrgency(p), w.missedResend(p))
+			}
+			if problem != "" {
 				w.failLocked(checkSubmitting, "%s %s", w.describe(p), problem)
 			}
 		}
@@ -151,11 +194,16 @@ func (w *world) isHonestPayment(p *payment) bool {
 // batchFault returns a rule of section 11 that forbids a validator's batch, or "".
 func (w *world) batchFault(s *submission) string {
 	h, since := s.host, s.at.Add(-w.viewLag())
-	switch result := w.receipt(s.hash); {
+	differs := func(e *submission) bool {
+		return !e.starved || e.gas != s.gas || !slices.Equal(e.payments, s.payments) || !w.reverted(e)
+	}
+	switch {
 	case s.gas > maxBatchGas:
 		return "its gas limit is too high"
-	case result != nil && result.Status == 0:
+	case w.reverted(s) && !s.starved:
 		return "the batch reverts"
+	case h.awake(s.boot.from.Add(time.Millisecond), s.at) && len(slices.DeleteFunc(s.earlier(h.submissions), differs)) >= 2:
+		return "the same batch has reverted twice"
 	case s.tip > usualTip && !w.crowded && h.awake(s.boot.from.Add(time.Millisecond), s.at):
 		return "its tip is raised while the blocks have room"
 	}
@@ -202,51 +250,12 @@ func (w *world) receipt(hash common.Hash) (r *receipt) {
 	return r
 }
 
+func (w *world) reverted(s *submission) bool {
+	r := w.receipt(s.hash)
+	return r != nil && r.Status == 0
+}
+
 // executedBetween reports whether the chain has executed a payment between two times.
 func (w *world) executedBetween(from, to time.Time) bool {
 	return slices.ContainsFunc(w.payments.all, func(p *payment) bool { return w.pendingAt(from)(p) && !w.pendingAt(to)(p) })
-}
-
-// waitsForNothing reports whether all payments on which a payment may depend were executed well before a time.
-func (w *world) waitsForNothing(p *payment, at time.Time) bool {
-	return !slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true })[1:], w.pendingAt(at.Add(-2*time.Second))) &&
-		(p.Seq == 0 || !w.slotFreeAt(p.Sender, p.Seq-1, at.Add(-2*time.Second)))
-}
-
-// missedFirstTurn describes how nobody has submitted a payment at once, or returns "". It applies if each validator
-// either works or has been off for long enough that the others know it.
-func (w *world) missedFirstTurn(p *payment) string {
-	var ready time.Time
-	from, to := p.seen.Add(-20*time.Second), p.seen.Add(5*time.Second)
-	for _, h := range p.epoch.members {
-		switch {
-		case h.sound(from, to) && h.rolledBack.IsZero() && isBefore(p.proved[h], to.Add(-time.Second)):
-			ready = latest(ready, p.proved[h])
-		case h.dishonest || h.ran(from, to):
-			return ""
-		}
-	}
-	due := ready.Add(800 * time.Millisecond)
-	if ready.IsZero() || len(w.epochs) > 1 || !w.waitsForNothing(p, p.seen) || !w.pendingAt(due)(p) ||
-		len(p.submissions) > 0 && !p.submissions[0].at.After(due) {
-		return ""
-	}
-	return "was not submitted in its first turn"
-}
-
-// missedUrgency describes how a validator has not submitted a payment when it became urgent, or returns "".
-func (w *world) missedUrgency(p *payment) string {
-	urgent := timeOf(p.ValidBefore).Add(-w.urgency())
-	from, due := urgent.Add(-2*w.blockTime-time.Second), urgent.Add(2*time.Second) // nothing is resent within a turn
-	if due.After(time.Now()) || !w.pendingAt(due)(p) || !w.waitsForNothing(p, from) {
-		return ""
-	}
-	for _, h := range p.epoch.members {
-		sent := func(s *submission) bool { return s.host == h && s.at.After(from) && s.at.Before(due) }
-		if isBefore(p.proved[h], urgent) && h.awake(p.seen, due) && h.rolledBack.IsZero() &&
-			!w.chain.periods(addressOf(h.account), penniless).touch(w.began, due) && !slices.ContainsFunc(p.submissions, sent) {
-			return "was not submitted by " + h.name + " when it became urgent"
-		}
-	}
-	return ""
 }

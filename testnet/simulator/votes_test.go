@@ -210,7 +210,7 @@ func (w *world) admissionFault(p *payment, signer int, since time.Time) string {
 		if other != p && time.Since(other.holders[signer][voter]) > 3*time.Second || !w.isPending(other) {
 			continue // its reservation may have ended
 		}
-		if cost := int64(other.MaxFee.Uint64() * p.epoch.committee.Gas().Limit / 1e12); !w.inVault() {
+		if cost := other.maxCost(); !w.inVault() {
 			reserved, exposure = reserved+cost, exposure+max(0, cost-int64(other.Fee.Uint64()))
 		} else if w.names[other.Recipient] == "" && other != p {
 			newPayees++

@@ -108,6 +108,13 @@ func newAddress(d dice) common.Address {
 	return common.BytesToAddress(crypto.Keccak256(fmt.Append(nil, d.Uint64())))
 }
 
+func newAddresses(d dice, count int) (addresses []common.Address) {
+	for range count {
+		addresses = append(addresses, newAddress(d))
+	}
+	return addresses
+}
+
 func orderOf(to common.Address, units uint64) client.Order {
 	return client.Order{To: to, Asset: testnet.Asset, Amount: *uint256.NewInt(units), Parents: client.Parents{Auto: true}}
 }
@@ -132,22 +139,58 @@ func payOnce(w *world, ctx context.Context, h *host, c *client.Client, d dice) e
 }
 
 // payAtOnce makes a small payment at a moment that an event has chosen.
-func (w *world) payAtOnce(h *host) {
+func (w *world) payAtOnce(h *host) { w.payEach(h, addressOf(w.bystanders[0])) }
+
+// payEach makes a small payment to each payee, without waiting for the QCs.
+func (w *world) payEach(h *host, payees ...common.Address) {
 	w.act(h, "payment", func(ctx context.Context, c *client.Client) error {
-		_, err := c.Pay(ctx, orderOf(addressOf(w.bystanders[0]), cent))
+		for _, to := range payees {
+			if _, err := c.Pay(ctx, orderOf(to, cent)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// richWallet returns the wallet that begins with the most money.
+func (w *world) richWallet() *host { return w.host(w.wallets[0].name) }
+
+// spendWhileSettling has a user spend everything as soon as the wallet pays for a settlement, unless the time passes first.
+func (w *world) spendWhileSettling(h *host, to common.Address, patience time.Duration) {
+	select {
+	case <-h.submits.Next():
+	case <-time.After(patience):
+		return
+	case <-w.ctx.Done():
+		return
+	}
+	w.act(h, "spending everything", func(ctx context.Context, c *client.Client) error {
+		spendable, err := w.spendable(ctx, h, c)
+		if err == nil {
+			_, err = c.Pay(ctx, orderOf(to, max(1, spendable)))
+		}
 		return err
 	})
+}
+
+// spendable returns the amount that a wallet can pay to anybody.
+func (w *world) spendable(ctx context.Context, h *host, c *client.Client) (uint64, error) {
+	funds, _, err := c.Funds(ctx, h.wallet.address, testnet.Asset)
+	if err != nil {
+		return 0, err
+	}
+	return funds.Spendable.Uint64() - min(funds.Spendable.Uint64(), w.highestFee()), nil
 }
 
 // payOnward pays most of a wallet's money to another, which usually passes it on as soon as it has the QC. The money
 // may return to a wallet that it has passed.
 func payOnward(w *world, ctx context.Context, h *host, c *client.Client, d dice) error {
-	funds, _, err := c.Funds(ctx, h.wallet.address, testnet.Asset)
+	spendable, err := w.spendable(ctx, h, c)
 	if err != nil {
 		return err
 	}
-	spendable := funds.Spendable.Uint64()
-	amount := (spendable - min(spendable, w.highestFee())) / 100 * pick[uint64](d, 30, 90, 100)
+	amount := spendable / 100 * pick[uint64](d, 30, 90, 100)
 	to := w.otherWallet(h, d)
 	asked := time.Now()
 	id, err := c.Pay(ctx, orderOf(to.wallet.address, max(1, amount)))

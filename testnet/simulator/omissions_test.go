@@ -1,0 +1,114 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+)
+
+// The checkers in this file look for submissions that honest peers should have made. They require mu.
+
+// waitsForNothing reports whether all payments on which a payment may depend were executed well before a time.
+func (w *world) waitsForNothing(p *payment, at time.Time) bool {
+	return !slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true })[1:], w.pendingAt(at.Add(-2*time.Second))) &&
+		(p.Seq == 0 || !w.slotFreeAt(p.Sender, p.Seq-1, at.Add(-2*time.Second)))
+}
+
+// missedFirstTurn describes how nobody has submitted a payment at once, or returns "". It applies if each validator
+// either works or has been off for long enough that the others know it.
+func (w *world) missedFirstTurn(p *payment) string {
+	var ready time.Time
+	from, to := p.seen.Add(-20*time.Second), p.seen.Add(5*time.Second)
+	for _, h := range p.epoch.members {
+		switch {
+		case h.sound(from, to) && h.rolledBack.IsZero() && isBefore(p.proved[h], to.Add(-time.Second)):
+			ready = latest(ready, p.proved[h])
+		case h.dishonest || h.ran(from, to):
+			return ""
+		}
+	}
+	due := ready.Add(800 * time.Millisecond)
+	if ready.IsZero() || len(w.epochs) > 1 || !w.waitsForNothing(p, p.seen) || !w.pendingAt(due)(p) ||
+		len(p.submissions) > 0 && !p.submissions[0].at.After(due) {
+		return ""
+	}
+	return "was not submitted in its first turn"
+}
+
+// missedUrgency describes how a validator has not submitted a payment when it became urgent, or returns "".
+func (w *world) missedUrgency(p *payment) string {
+	urgent := timeOf(p.ValidBefore).Add(-w.urgency())
+	from, due := urgent.Add(-2*w.blockTime-time.Second), urgent.Add(2*time.Second) // nothing is resent within a turn
+	if due.After(time.Now()) || !w.pendingAt(due)(p) || !w.waitsForNothing(p, from) {
+		return ""
+	}
+	for _, h := range p.epoch.members {
+		sent := func(s *submission) bool { return s.host == h && s.at.After(from) && s.at.Before(due) }
+		if isBefore(p.proved[h], urgent) && h.awake(p.seen, due) && h.rolledBack.IsZero() &&
+			!w.chain.periods(addressOf(h.account), penniless).touch(w.began, due) && !slices.ContainsFunc(p.submissions, sent) {
+			return "was not submitted by " + h.name + " when it became urgent"
+		}
+	}
+	return ""
+}
+
+// missedAllTurns describes how the validators of a vault have sent no batch for a whole round of turns while a payment
+// waited and each of them could pay for it, or returns "".
+func (w *world) missedAllTurns(p *payment) string {
+	members, due := p.epoch.members, timeOf(min(p.ValidBefore-4, chainNow()))
+	if !w.pendingAt(due)(p) {
+		due = w.chain.lanes[p.Sender][p.Seq].at.Add(-w.blockTime)
+	}
+	from := due.Add(-w.blocks(2*uint64(len(members))+2) - 3*time.Second)
+	isExcused := func(h *host) bool {
+		return !isBefore(p.proved[h], from) || !h.awake(p.seen, due) || !h.rolledBack.IsZero() ||
+			slices.ContainsFunc(h.submissions, func(s *submission) bool { return s.at.After(from) && !s.at.After(due) })
+	}
+	if p.Payout || w.crowded || len(w.epochs) > 1 || slices.ContainsFunc(members, isExcused) || !w.waitsForNothing(p, p.seen) ||
+		w.chain.disturbed(p.seen.Add(-w.viewLag()), due) || slices.ContainsFunc(p.submissions, func(s *submission) bool { return s.starved }) {
+		return ""
+	}
+	return "was waiting for a round of turns, in which no validator has sent a batch"
+}
+
+// missedResend describes how a validator, in a payment's first turn, has filled the gap below it without sending it again,
+// or returns "". The node may have dropped the payment meanwhile.
+func (w *world) missedResend(p *payment) string {
+	prev := w.payments.byID[p.Prev]
+	isCited := func(q *payment) bool {
+		return q.Sender != p.Sender && slices.Contains(w.ancestors(q, w.pendingAt(p.seen)), p)
+	}
+	if prev == nil || len(p.submissions) == 0 || len(w.epochs) > 1 {
+		return ""
+	}
+	first := p.submissions[0]
+	tries := slices.DeleteFunc(slices.Clone(prev.submissions), func(s *submission) bool { return s.boot != first.boot || s.request < first.request })
+	if !first.accepted || len(tries) < 2 || tries[0].accepted || tries[0].request != first.request {
+		return ""
+	}
+	due := tries[1].at.Add(1200 * time.Millisecond)
+	resent := func(s *submission) bool { return s.boot == first.boot && !s.at.After(due) }
+	if first.host.wallet != nil || !tries[1].accepted || !due.Before(p.proved[first.host].Add(2*w.blockTime)) || !w.pendingAt(due)(p) ||
+		isBefore(first.boot.to, due) || slices.ContainsFunc(p.submissions[1:], resent) || slices.ContainsFunc(w.payments.all, isCited) {
+		return ""
+	}
+	return "was not sent again by " + first.host.name + ", whose node had refused its predecessor"
+}
+
+// missedPush describes how a payee has paid for a payment's settlement without giving the validators its QC, or returns "".
+func (w *world) missedPush(p *payment) string {
+	i := slices.IndexFunc(p.submissions, func(s *submission) bool { return s.host.wallet != nil && s.host.wallet.address == p.Recipient })
+	if i < 0 || p.accepted.IsZero() || len(w.epochs) > 1 || !w.waitsForNothing(p, p.accepted) {
+		return ""
+	}
+	payee, due := p.submissions[i].host, p.submissions[i].at.Add(2*time.Second)
+	isImpaired := func(h *host) bool { return !h.dishonest && !h.awake(p.accepted, due) }
+	if isImpaired(payee) || slices.ContainsFunc(p.epoch.members, isImpaired) {
+		return ""
+	}
+	for _, h := range p.epoch.members {
+		if !h.dishonest && !isBefore(p.proved[h], due) {
+			return "was settled by its payee, which had not sent the QC to " + h.name
+		}
+	}
+	return ""
+}
