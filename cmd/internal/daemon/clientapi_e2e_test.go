@@ -155,3 +155,19 @@ func TestClientAPIShowsAnOrdinaryTransfer(t *testing.T) {
 	require.NoError(t, err)
 	office.fails("/invoices", bill, 409, "NUMBER_TAKEN")
 }
+
+// The chain's newest block is an hour old, so the wallet cannot know whether its books are complete.
+func TestClientAPIRefusesStaleBooks(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.home(p2p.RoleValidator, "dave")
+	bob := w.home(p2p.RoleClient, "bob")
+	tokens := w.enableAPI(bob, "0")
+	socket := w.run(bob, func() time.Time { return time.Now().Add(time.Hour) })
+	office := w.caller(readSpec(t), w.wait(socket, "api").Running.APIURL, tokens.Pay)
+	for _, path := range []string{"/orders", "/orders.csv"} {
+		require.Contains(t, office.fails(path, "", 503, "CATCHING_UP").Message, "old by this machine's clock")
+	}
+	w.clockOffset.Store(int64(time.Hour))
+	office.call("/orders", "", 200)
+}
