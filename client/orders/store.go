@@ -3,7 +3,6 @@ package orders
 import (
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
+	json "github.com/go-json-experiment/json/v1" // like encoding/json, but several times faster for the messages' bodies
 	"github.com/holiman/uint256"
 )
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	log "github.com/ipfs/go-log/v2"
 )
@@ -119,6 +120,8 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 		// A payment is about 1 KB, so 16 MiB hold a burst without a stall. A restart replays them in well under a
 		// second.
 		MemTableSize: 16 << 20,
+		// Most lookups of a new payment find nothing. The other levels inherit the filter.
+		Levels: [7]pebble.LevelOptions{{FilterPolicy: bloom.FilterPolicy(10)}},
 	})
 	if err == nil && older {
 		err = db.Flush() // the current log was started in the older format
