@@ -210,9 +210,6 @@ func (l *Ledger) checkGeneration(tx *Tx, v *laneView, account Account) error {
 		if old := &g.last.tx.env; g.restart < r && old.ValidBefore > r && (refusal == nil || old.Seq >= tx.env.Seq) {
 			refusal = conflict(tx, old.Seq, "restart %d cannot void payment %s at seq %d, which is valid until %d", r, short(g.last.tx.id), old.Seq, old.ValidBefore)
 		}
-		if top := g.promised - 1; g.restart > r && g.promised > 0 && (refusal == nil || top >= tx.env.Seq) {
-			refusal = conflict(tx, top, "generation %d at seq %d is newer than %d", g.restart, top, r)
-		}
 	}
 	if refusal != nil {
 		return refusal

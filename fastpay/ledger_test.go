@@ -189,9 +189,9 @@ func TestNewerGenerationBlocksTheOlder(t *testing.T) {
 	old := s.certified(s.pay(0, 1, 1, until(1_150)))
 	s.mine(100)
 	s.promise(s.pay(0, 1, 9, reopen(0, 1_200)))
-	s.refuses(s.pay(0, 1, 1, on(old)), NonceSeqTooHigh, "generation 1200 at seq 0 is newer than 0")
-	s.refuses(s.pay(0, 1, 1, noted(1)), Equivocation, "generation 1200 at seq 0 is newer than 0")
-	s.refuses(s.pay(0, 1, 1, reopen(0, 1_150)), Equivocation, "generation 1200 at seq 0 is newer than 1150")
+	s.refuses(s.pay(0, 1, 1, on(old)), TemporaryUnavailable, "at seq 0 expires at 1150")
+	s.refuses(s.pay(0, 1, 1, noted(1)), Equivocation, "seq 0 is promised")
+	s.refuses(s.pay(0, 1, 1, reopen(0, 1_150)), Equivocation, "seq 0 is promised")
 }
 
 func TestCertifiedNewerGenerationHoldsItsSlot(t *testing.T) {

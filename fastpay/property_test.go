@@ -55,7 +55,7 @@ func TestHistoriesFindTheLossOfEachMissingRule(t *testing.T) {
 		{"9c predecessor not named", ruleLink, splits},
 		{"9d prefix not known in full", rulePrefix, patient},
 		{"9e included parent counted twice", ruleExecuted, splits},
-		{"9f void payments stay positions", ruleVoid | ruleMargin, restarts},
+		{"9f void payments stay positions", ruleMargin, restarts},
 		{"9l slots above a voided one stay", ruleTogether, restarts},
 	} {
 		t.Run(c.name, func(t *testing.T) {

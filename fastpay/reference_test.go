@@ -25,8 +25,7 @@ const (
 	ruleLink     rule = 1 << iota // 9c: prev names the previous position
 	rulePrefix                    // 9d: the whole prefix is known
 	ruleExecuted                  // 9e: an executed credit counts 0
-	ruleVoid                      // 9f: a newer generation voids the older ones
-	ruleMargin                    // 9f again: pending predecessors can still execute
+	ruleMargin                    // 9f: pending predecessors can still execute
 	ruleTogether                  // 9l: payments are voided together or not at all
 	ruleLane                      // 9a: an account has one lane; the test that switches this off creates others
 )
@@ -159,11 +158,6 @@ func (l *reference) checkGeneration(tx *Tx, v *refView, account Account) error {
 			if old.env.Restart < r && old.env.ValidBefore > r && !(l.off(ruleTogether) && old.env.Seq != tx.env.Seq) && (refusal == nil || old.env.Seq >= tx.env.Seq) {
 				refusal = conflict(tx, old.env.Seq, "restart %d cannot void payment %s at seq %d", r, short(old.id), old.env.Seq)
 			}
-		}
-	}
-	for _, own := range v.promised {
-		if own.env.Restart > r && !l.off(ruleVoid) && (refusal == nil || own.env.Seq >= tx.env.Seq) {
-			refusal = conflict(tx, own.env.Seq, "generation %d at seq %d is newer than %d", own.env.Restart, own.env.Seq, r)
 		}
 	}
 	if refusal != nil {

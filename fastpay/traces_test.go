@@ -142,7 +142,7 @@ var traces = []struct {
 		},
 	},
 	{
-		name: "9f void payments stay positions", without: ruleVoid | ruleMargin, balances: []uint64{10}, inflow: 10, loss: 18,
+		name: "9f void payments stay positions", without: ruleMargin, balances: []uint64{10}, inflow: 10, loss: 18,
 		play: func(x *trial) {
 			expired := x.offer(x.pay(1, 1, until(1_200)), memberA, memberB, memberC)
 			x.learn(expired, memberA, memberB, memberC)
@@ -189,23 +189,6 @@ func TestTracesOfSection9LoseWithoutTheirRule(t *testing.T) {
 			equal(t, "refused without the rule", x.refused, 0)
 		})
 	}
-}
-
-// Two rules prevent 9f, and each suffices.
-func TestVoidPositionsAreRefusedTwice(t *testing.T) {
-	for _, trace := range traces {
-		if trace.without != ruleVoid|ruleMargin {
-			continue
-		}
-		for _, without := range []rule{ruleVoid, ruleMargin} {
-			x := newTrial(t, without, trace.balances...)
-			trace.play(x)
-			equal(t, "certified", x.committed(), 9)
-			equal(t, "refused", x.refused, 3)
-		}
-		return
-	}
-	t.Error("vacuous: no trace needs both rules off")
 }
 
 // 9a: with several lanes per account, each validator signs two of three payments, and all three get a quorum. With one

@@ -28,8 +28,6 @@ var voting = []mutant{
 			"if tx.env.Seq < account.Nonce { account.Nonce, account.Tip = tx.env.Seq, tx.env.Prev }")),
 	decision("lower-generation", "4.2 rule 3: the payments of lower generations have all expired",
 		ledger.never("checkGeneration", "old.ValidBefore > r")),
-	decision("higher-generation", "4.2 rule 3: there is no own vote of a higher generation",
-		ledger.never("checkGeneration", "g.restart > r")),
 	decision("executed-generation", "4.2 rule 3: a payment continues the generation of its executed predecessor",
 		ledger.always("checkGeneration", "tx.env.Seq != account.Nonce")),
 	decision("one-vote-per-slot", "4.2 rule 4: a slot gets one vote per generation",

@@ -150,11 +150,6 @@ func (w *world) laneFault(p *payment, signer int, since time.Time) string {
 	if prev := w.payments.byID[p.Prev]; prev != nil && hasVoted(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
 		return "its predecessor is of another generation"
 	}
-	for _, other := range w.payments.bySender[p.Sender] {
-		if hasVoted(other) && other.Restart > p.Restart && other.Seq >= w.chain.nonce(p.Sender) {
-			return "it has voted for " + short(other.id) + " of a higher generation"
-		}
-	}
 	for _, prev := range w.predecessors(p) {
 		if prev.ValidBefore < uint64(since.Unix())+w.leastLeft(prev)/2 {
 			return "its predecessor " + short(prev.id) + " has no margin"
