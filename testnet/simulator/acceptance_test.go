@@ -33,12 +33,17 @@ func (w *world) checkAcceptance(h *host, p *payment, stage fastpay.Stage, at tim
 	}
 }
 
-// wasOvertaken reports whether a wallet that held the QCs of a payment and its successor has accepted the executed
-// successor first. If both were executed while it was off, it fetches their QCs together.
+// wasOvertaken reports whether a wallet has accepted a payment's successor first, although it held both QCs and the
+// successor was executed, or although it had only just started and could have fetched the final payment.
 func (w *world) wasOvertaken(h *host, p *payment) bool {
+	started := h.boot().from
 	return h.rolledBack.IsZero() && slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
-		together := !w.pendingAt(h.boot().from)(next) && !p.proved[h].IsZero() && p.proved[h].Equal(next.ordered)
-		return next.Prev == p.id && next.Recipient == p.Recipient && next.accepted.IsZero() && (isBefore(p.proved[h], next.ordered) || together)
+		mayLack := func(v *host) bool {
+			return !isBefore(p.proved[v], started) || !v.awake(p.seen, next.ordered) || !v.rolledBack.IsZero()
+		}
+		missed := !w.pendingAt(started.Add(-w.viewLag()))(p) && next.ordered.After(started) && next.ordered.Sub(started) < 20*time.Second &&
+			!slices.ContainsFunc(p.epoch.members, mayLack)
+		return next.Prev == p.id && next.Recipient == p.Recipient && (missed || next.accepted.IsZero() && isBefore(p.proved[h], next.ordered))
 	})
 }
 

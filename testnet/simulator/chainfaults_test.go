@@ -172,7 +172,7 @@ func emptySponsors(w *world, e event, d dice) {
 
 // nearlyEmptySponsors leaves the sponsors less than the payments cost that the validators certify at that moment.
 func nearlyEmptySponsors(w *world, e event, d dice) {
-	w.drain(w.honest(p2p.RoleValidator), 3*leastGas, func() {
+	w.drain(w.honest(p2p.RoleValidator), leastGas+cent, func() {
 		w.payEach(w.richWallet(), newAddresses(d, 24)...)
 		w.sleep(max(e.length, 25*time.Second))
 	})

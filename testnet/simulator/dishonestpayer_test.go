@@ -36,13 +36,44 @@ func dishonestPayer(w *world, e event, d dice) {
 }
 
 // equivocate sends two payments for one slot, each to a part of the validators. The first often lacks only one vote.
+// Its payee receives all votes that the payer knows, including those that a dishonest validator has sent to nobody.
 func (s *stranger) equivocate(d dice, key *ecdsa.PrivateKey, odd int) {
 	w := s.world
 	first, second := w.invent(d, key, odd), w.invent(d, key, odd)
 	validators := some(d, w.honest(p2p.RoleValidator), 100)
-	part := pick(d, len(validators)-1, between(d, 0, len(validators)))
-	s.deliver(d, w.sign(key, first), validators[:part])
+	part := pick(d, len(validators)-1, w.fewestVoters(validators), between(d, 0, len(validators)))
+	p := w.sign(key, first)
+	s.deliver(d, p, validators[:part])
 	s.deliver(d, w.sign(key, second), validators[part:])
+	if p != nil && d.chance(70) && w.sleep(4*w.roundTrip) {
+		var votes []*fastpay.Certificate
+		w.locked(func() { votes = p.certificates() })
+		w.handToPayee(p, votes)
+	}
+}
+
+// fewestVoters returns how many of the first validators form a quorum together with the dishonest ones.
+func (w *world) fewestVoters(validators []*host) (n int) {
+	w.locked(func() {
+		e := w.activeEpoch()
+		votes := func(i int) bool { return e.members[i].dishonest || slices.Contains(validators[:n], e.members[i]) }
+		for n < len(validators) && !isQuorum(e.committee, votes) {
+			n++
+		}
+	})
+	return n
+}
+
+// collude equivocates a few times with payments that are otherwise valid, while a validator is dishonest.
+func (w *world) collude(name string, d dice) {
+	s := w.newStranger(name)
+	if s == nil {
+		return
+	}
+	defer s.close()
+	for i := 0; i < 4 && w.sleep(time.Second); i++ {
+		s.equivocate(d, w.accomplices[i%2], 0)
+	}
 }
 
 // foreignPayer pays the dishonest payers in the network's other token, which they then cite.

@@ -32,8 +32,11 @@ func dishonestValidator(w *world, e event, d dice) {
 		}
 		w.powerOff(h)
 		w.count("dishonest validators")
-		if t := w.newTraitor(h, d); t != nil {
+		if t := w.newTraitor(h, d.fork()); t != nil {
 			w.tasks.Go(t.run)
+		}
+		if d.chance(50) {
+			w.collude(e.name("colluder"), d)
 		}
 	})
 }
@@ -49,6 +52,8 @@ type traitor struct {
 	dice      dice // guarded by world.mu
 	// tactics are the ways in which it passes on votes. Each traitor prefers some.
 	tactics []tactic
+	// candor is the chance in percent that it returns a payment that a peer requests.
+	candor int
 }
 
 // tactic is a way to pass on a vote.
@@ -62,7 +67,7 @@ const (
 )
 
 func (w *world) newTraitor(h *host, d dice) *traitor {
-	t := &traitor{world: w, name: h.name, committee: w.rules.Committees()[0], key: h.boot().voteKey, dice: d}
+	t := &traitor{world: w, name: h.name, committee: w.rules.Committees()[0], key: h.boot().voteKey, dice: d, candor: pick(d, 0, 30)}
 	t.signer, _ = t.committee.Index(t.key.Public().(ed25519.PublicKey))
 	for range 3 {
 		t.tactics = append(t.tactics, pick(d, toEverybody, toNobody, toWallets, toWallets, toWalletsLate))
@@ -191,7 +196,7 @@ func (t *traitor) answerSync(_ context.Context, _ p2p.PeerID, req p2p.SyncReques
 	}
 	t.world.locked(func() {
 		for _, id := range req.IDs {
-			if p := t.world.payments.byID[id]; p != nil && p.epoch == t.world.epochs[0] && t.dice.chance(30) {
+			if p := t.world.payments.byID[id]; p != nil && p.epoch == t.world.epochs[0] && t.dice.chance(t.candor) {
 				votes := slices.DeleteFunc(p.certificates(), func(*fastpay.Certificate) bool { return t.dice.chance(30) })
 				resp.Items = append(resp.Items, p2p.SyncItem{Tx: p.tx, Certificates: votes, Stage: pick(t.dice, fastpay.Stages()...)})
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/testnet"
 )
 
 const checkWallet = "wallets follow the rules"
@@ -40,18 +41,28 @@ func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 	}
 }
 
-// checkSent checks that a wallet's payments have reached a validator, if there has been no obstacle for some seconds. mu
-// must be held.
-func (w *world) checkSent(h *host) {
-	from, now := time.Now().Add(-3*time.Second), time.Now()
-	if !h.awake(from, now) || len(w.epochs) > 1 || !slices.ContainsFunc(w.epochs[0].members, func(v *host) bool { return v.awake(from, now) }) {
+// checkResubmission checks that a validator has been asked directly for its vote, if an honest payment has been waiting
+// for that vote for some seconds.
+func (w *world) checkResubmission(v *host) {
+	var waiting *payment
+	w.locked(func() {
+		signer, now := slices.Index(w.epochs[0].members, v), time.Now()
+		for _, p := range w.payments.all {
+			payer := w.hosts[w.names[p.Sender]]
+			if signer >= 0 && len(w.epochs) == 1 && w.isHonestPayment(p) && !p.isCertifiable() && p.votes[signer] == nil &&
+				now.Sub(p.seen) > 3*time.Second && w.isPending(p) && p.ended[payer].IsZero() && payer.awake(p.seen, now) && v.awake(p.seen, now) {
+				waiting = p
+			}
+		}
+	})
+	if waiting == nil {
 		return
 	}
-	for id, valid := range h.boot().unsent {
-		if valid && w.payments.byID[id] == nil && w.payments.drafts[id].Before(from) {
-			w.failLocked(checkWallet, "%s has not sent %s to any validator", h.name, short(id))
+	w.use(v, func(_ context.Context, peer *testnet.Peer) {
+		if w.total(peer, "allegro_submit_served_total") == 0 {
+			w.fail(checkWallet, "%s has not been submitted to %s, which has not voted", short(waiting.id), v.name)
 		}
-	}
+	})
 }
 
 // checkRefusal checks that a wallet has a reason to refuse a payment to another wallet, which its user asked for at a time.

@@ -29,7 +29,7 @@ func (w *world) watchHealth() {
 		for _, h := range w.honest() {
 			w.checkAlarms(h)
 			w.checkProposals(h)
-			w.locked(func() { w.checkSent(h) })
+			w.checkResubmission(h)
 			if len(w.events) == 0 {
 				if problem := w.falseAlarm(h); problem != "" {
 					w.fail(checkFalseAlarm, "%s", problem)
@@ -46,11 +46,16 @@ func (w *world) checkAlarms(h *host) {
 			stall, condition string
 			expiries         int
 			active           *epoch
+			solvent          bool
 		)
 		w.locked(func() {
 			stall, condition = w.stallAt(h)
 			expiries, h.boot().expiries, active = h.boot().expiries, 0, w.activeEpoch()
+			solvent = w.isSolvent(h)
 		})
+		if solvent && w.total(p, "allegro_settle_sponsor_dry") > 0 {
+			w.fail(checkFalseAlarm, "%s reports an empty sponsor, which can pay for a smaller batch", h.name)
+		}
 		if stall != "" {
 			w.count("stalls")
 			asked := time.Now() // a peer whose disk hangs may answer only when the stall is over
@@ -59,7 +64,7 @@ func (w *world) checkAlarms(h *host) {
 				w.fail(checkAlarm, "%s does not report that %s", h.name, stall)
 			}
 		}
-		if expiries > 0 && int(w.metric(p, "allegro_certified_expired_total")[0].GetCounter().GetValue()) < expiries {
+		if expiries > 0 && int(w.total(p, "allegro_certified_expired_total")) < expiries {
 			w.fail(checkAlarm, "%s has not counted %d certified payments that have expired", h.name, expiries)
 		}
 		members := p.Node.Members(active.committee.ID())
@@ -68,6 +73,12 @@ func (w *world) checkAlarms(h *host) {
 			w.checkExpiries(h)
 		})
 	})
+}
+
+// isSolvent reports whether a host is a vault's validator that knows that it can pay for a batch. mu must be held.
+func (w *world) isSolvent(h *host) bool {
+	from, now := time.Now().Add(-w.viewLag()-2*time.Second), time.Now()
+	return w.inVault() && h.role == p2p.RoleValidator && h.awake(from, now) && !w.chain.periods(addressOf(h.account), poor).touch(from, now)
 }
 
 // stallAt describes a payment that has been stuck for long during a peer's current boot, or returns "". It also returns

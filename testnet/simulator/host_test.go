@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -70,7 +69,6 @@ type boot struct {
 	// These fields are guarded by world.mu. Their times are zero until the event has happened.
 	abstains   map[*epoch]time.Time // a validator has received a vote that its disk has lost
 	firstDraft time.Time            // a wallet has signed a payment, so it knows its account's history
-	unsent     map[fastpay.ID]bool  // a wallet's valid payments that no other peer has held
 	rivalSeen  time.Time            // a wallet has received a payment that another wallet has made from its account
 	deserted   time.Time            // since when all validators of a wallet report that they cannot settle
 	awaited    map[*payment]bool    // payments that the peer has reported as CERTIFIED while they were valid
@@ -99,10 +97,7 @@ func (w *world) host(name string) (h *host) {
 }
 
 func (w *world) newBoot(h *host) {
-	b := &boot{
-		span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey,
-		abstains: make(map[*epoch]time.Time), unsent: make(map[fastpay.ID]bool), awaited: make(map[*payment]bool),
-	}
+	b := &boot{span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
 	b.mayExit.Store(h.original != nil)
 	b.ctx, b.stop = context.WithCancel(w.ctx)
 	h.boots = append(h.boots, b)
@@ -215,6 +210,14 @@ func (w *world) metric(p *testnet.Peer, name string) []*dto.Metric {
 		}
 	}
 	return nil
+}
+
+// total returns the sum of a counter's or a gauge's series.
+func (w *world) total(p *testnet.Peer, name string) (sum float64) {
+	for _, m := range w.metric(p, name) {
+		sum += m.GetCounter().GetValue() + m.GetGauge().GetValue()
+	}
+	return sum
 }
 
 // hold acquires a semaphore, unless the run ends first.

@@ -36,26 +36,35 @@ func crash(w *world, e event, d dice) {
 	})
 }
 
+// silenceNoticed is the time after which all peers have disconnected one that has lost power.
+const silenceNoticed = 26 * time.Second
+
 // longOutage has the users pay once the other peers know that a validator is off.
 func longOutage(w *world, e event, d dice) {
 	h := w.host(e.target)
 	w.operate(h, func() {
 		w.powerOff(h)
-		w.sleep(21 * time.Second)
+		w.sleep(silenceNoticed + time.Second)
 		w.work(d, 8*time.Second, time.Second)
 		w.sleep(5 * time.Second)
 		w.powerOn(h)
 	})
 }
 
-// absentPayee has a wallet receive several payments from one payer while it is off.
+// absentPayee has a wallet receive several payments from one payer while it is off, and another one as it starts.
 func absentPayee(w *world, e event, d dice) {
 	h := w.host(e.target)
+	payer := w.otherWallet(h, d)
 	w.operate(h, func() {
 		w.powerOff(h)
-		w.payEach(w.otherWallet(h, d), slices.Repeat([]common.Address{h.wallet.address}, between(d, 2, 6))...)
+		w.payEach(payer, slices.Repeat([]common.Address{h.wallet.address}, between(d, 2, 6))...)
 		w.sleep(e.length)
+		if d.chance(70) {
+			w.users.Go(func() { w.breakNode(h, slow, 3, 3*time.Second) })
+		}
 		w.powerOn(h)
+		w.sleep(between(d, 0, 4*w.roundTrip))
+		w.payEach(payer, h.wallet.address)
 	})
 }
 

@@ -41,6 +41,7 @@ var kinds = []kind{
 	{"cloned validator", 4, 1, (*plan).validators, nil, clonedValidator},
 	{"second wallet", 6, 1, (*plan).walletNames, nil, secondWallet},
 
+	{"slow node", 8, 2, (*plan).peers, nil, nodeFault(slow)},
 	{"lagging node", 12, 2, (*plan).peers, nil, nodeFault(lagging)},
 	{"stuck node", 8, 2, (*plan).peers, nil, nodeFault(stuck)},
 	{"rewound node", 5, 1, (*plan).validators, nil, rewoundNode},

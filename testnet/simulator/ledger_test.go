@@ -97,7 +97,7 @@ func (l *ledger) debit(h holding, units int64) {
 // disturbed reports whether any account was in a state that can delay payments during a period.
 func (l *ledger) disturbed(from, to time.Time) bool {
 	for s, periods := range l.states {
-		if s.name != forgoes && periods.touch(from, to) {
+		if s.name != forgoes && s.name != poor && periods.touch(from, to) {
 			return true
 		}
 	}

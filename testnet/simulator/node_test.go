@@ -28,6 +28,7 @@ type nodeMode int
 
 const (
 	healthy  nodeMode = iota
+	slow              // it answers after some time
 	lagging           // it is some blocks behind
 	stuck             // it stays at one block
 	rewound           // it was restored from a snapshot, and stays at an earlier block
@@ -43,7 +44,7 @@ const (
 type nodeState struct {
 	mode   nodeMode
 	height uint64 // of the chain when the fault began
-	lag    uint64 // blocks
+	lag    uint64 // in blocks, or for a slow node in tenths of a second
 }
 
 // dial connects a peer to its chain node. A node that will have a fault offers no subscription, because that would
@@ -78,7 +79,11 @@ const sendMethod = "eth_sendRawTransaction"
 func (n *node) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	n.world.must(err)
-	switch state := cmp.Or(n.host.node.Load(), &nodeState{mode: healthy}); {
+	state := cmp.Or(n.host.node.Load(), &nodeState{mode: healthy})
+	if state.mode == slow {
+		n.world.sleep(time.Duration(state.lag) * 100 * time.Millisecond)
+	}
+	switch {
 	case n.boot.off.Load(), state.mode == failing:
 		http.Error(out, "<html>bad gateway</html>", http.StatusBadGateway)
 	case state.mode == hanging:

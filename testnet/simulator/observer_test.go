@@ -89,7 +89,6 @@ func (w *world) recordSighting(h *host, s sighting, restored bool) {
 	}
 	id, payer := s.tx.ID(), w.hosts[w.names[s.tx.Sender()]]
 	if payer == h && len(s.votes) == 0 && w.payments.byID[id] == nil {
-		h.boot().unsent[id] = !s.stage.Terminal() && !s.stage.BadEnd()
 		if w.payments.drafts[id].IsZero() {
 			w.payments.drafts[id] = time.Now()
 			w.logLocked("%s signs %s", h.name, short(id))

@@ -17,7 +17,7 @@ func (w *world) waitsForNothing(p *payment, at time.Time) bool {
 // either works or has been off for long enough that the others know it.
 func (w *world) missedFirstTurn(p *payment) string {
 	var ready time.Time
-	from, to := p.seen.Add(-20*time.Second), p.seen.Add(5*time.Second)
+	from, to := p.seen.Add(-silenceNoticed), p.seen.Add(5*time.Second)
 	for _, h := range p.epoch.members {
 		switch {
 		case h.sound(from, to) && h.rolledBack.IsZero() && isBefore(p.proved[h], to.Add(-time.Second)):
@@ -51,25 +51,6 @@ func (w *world) missedUrgency(p *payment) string {
 	return ""
 }
 
-// missedAllTurns describes how the validators of a vault have sent no batch for a whole round of turns while a payment
-// waited and each of them could pay for it, or returns "".
-func (w *world) missedAllTurns(p *payment) string {
-	members, due := p.epoch.members, timeOf(min(p.ValidBefore-4, chainNow()))
-	if !w.pendingAt(due)(p) {
-		due = w.chain.lanes[p.Sender][p.Seq].at.Add(-w.blockTime)
-	}
-	from := due.Add(-w.blocks(2*uint64(len(members))+2) - 3*time.Second)
-	isExcused := func(h *host) bool {
-		return !isBefore(p.proved[h], from) || !h.awake(p.seen, due) || !h.rolledBack.IsZero() ||
-			slices.ContainsFunc(h.submissions, func(s *submission) bool { return s.at.After(from) && !s.at.After(due) })
-	}
-	if p.Payout || w.crowded || len(w.epochs) > 1 || slices.ContainsFunc(members, isExcused) || !w.waitsForNothing(p, p.seen) ||
-		w.chain.disturbed(p.seen.Add(-w.viewLag()), due) || slices.ContainsFunc(p.submissions, func(s *submission) bool { return s.starved }) {
-		return ""
-	}
-	return "was waiting for a round of turns, in which no validator has sent a batch"
-}
-
 // missedResend describes how a validator, in a payment's first turn, has filled the gap below it without sending it again,
 // or returns "". The node may have dropped the payment meanwhile.
 func (w *world) missedResend(p *payment) string {
@@ -101,12 +82,15 @@ func (w *world) missedPush(p *payment) string {
 		return ""
 	}
 	payee, due := p.submissions[i].host, p.submissions[i].at.Add(2*time.Second)
-	isImpaired := func(h *host) bool { return !h.dishonest && !h.awake(p.accepted, due) }
-	if isImpaired(payee) || slices.ContainsFunc(p.epoch.members, isImpaired) {
+	occupies := func(q *payment) bool { // a push waits for validators that are down, and no other starts meanwhile
+		return q != p && q.Recipient == p.Recipient && isBefore(q.accepted, due) &&
+			w.pendingAt(latest(q.accepted.Add(3*time.Second), p.accepted.Add(-silenceNoticed)))(q)
+	}
+	if !payee.awake(p.accepted, due) || !w.calm(p.accepted, due) && slices.ContainsFunc(w.payments.all, occupies) {
 		return ""
 	}
 	for _, h := range p.epoch.members {
-		if !h.dishonest && !isBefore(p.proved[h], due) {
+		if h.awake(p.accepted, due) && !isBefore(p.proved[h], due) {
 			return "was settled by its payee, which had not sent the QC to " + h.name
 		}
 	}

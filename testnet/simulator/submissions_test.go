@@ -28,8 +28,8 @@ const (
 	maxUnchecked = 8
 )
 
-// leastGas is a balance that pays for a batch with any one payment, except a payout.
-const leastGas = 15_000
+// leastGas is a balance that pays for a batch with any one payment.
+const leastGas = 36_000
 
 // submission is a transaction that settles payments.
 type submission struct {
@@ -143,9 +143,7 @@ func (w *world) checkSubmissions() {
 				continue
 			}
 			problem := w.missedPush(p)
-			if w.inVault() {
-				problem = cmp.Or(problem, w.missedAllTurns(p))
-			} else if w.wealthy() {
+			if !w.inVault() && w.wealthy() {
 				problem = cmp.Or(problem, w.missedFirstTurn(p), w.missedUrgency(p), w.missedResend(p))
 			}
 			if problem != "" {
@@ -194,16 +192,17 @@ func (w *world) isHonestPayment(p *payment) bool {
 // batchFault returns a rule of section 11 that forbids a validator's batch, or "".
 func (w *world) batchFault(s *submission) string {
 	h, since := s.host, s.at.Add(-w.viewLag())
-	differs := func(e *submission) bool {
-		return !e.starved || e.gas != s.gas || !slices.Equal(e.payments, s.payments) || !w.reverted(e)
+	isRepeated := func(e *submission) bool { // a batch that succeeds lets the next ones grow again
+		return e.starved && e.gas == s.gas && slices.Equal(e.payments, s.payments) && e.height < s.height && w.reverted(e) &&
+			h.awake(e.at, s.at) && !w.executedBetween(e.at.Add(-w.viewLag()), s.at)
 	}
 	switch {
 	case s.gas > maxBatchGas:
 		return "its gas limit is too high"
 	case w.reverted(s) && !s.starved:
 		return "the batch reverts"
-	case h.awake(s.boot.from.Add(time.Millisecond), s.at) && len(slices.DeleteFunc(s.earlier(h.submissions), differs)) >= 2:
-		return "the same batch has reverted twice"
+	case s.starved && len(s.payments) > 1 && !w.crowded && slices.ContainsFunc(s.earlier(h.submissions), isRepeated):
+		return "the same batch has reverted before"
 	case s.tip > usualTip && !w.crowded && h.awake(s.boot.from.Add(time.Millisecond), s.at):
 		return "its tip is raised while the blocks have room"
 	}
