@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
@@ -153,8 +154,14 @@ func (w *world) checkStages() {
 	}
 }
 
-// mayLackHistory reports whether the chain's nodes may have pruned blocks that a peer missed.
+// mayLackHistory reports whether the chain's nodes may have pruned blocks that a peer missed, or whose payments reached it
+// only after a validator's fault.
 func (w *world) mayLackHistory(h *host) (lacks bool) {
-	w.locked(func() { lacks = w.has(kindPruning) && w.chain.height() > keptReceipts && len(h.impaired) > 0 })
+	delayed := func(other *host) bool {
+		return len(other.impaired) > 0 && (other == h || other.role == p2p.RoleValidator)
+	}
+	w.locked(func() {
+		lacks = w.has(kindPruning) && w.chain.height() > keptReceipts && slices.ContainsFunc(w.order, delayed)
+	})
 	return lacks
 }

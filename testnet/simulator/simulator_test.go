@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 
 // TestSeeds simulates one network per seed, and logs what the runs have covered.
 func TestSeeds(t *testing.T) {
-	first, last := uint64(2), 1+max(3, suite.Seeds(60)) // the first two are slow
+	first, last := uint64(0), max(3, suite.Seeds(60))-1
 	if *seedsFlag != "" {
 		from, to, isRange := strings.Cut(*seedsFlag, "-")
 		if first, last = parseNumber(t, from), parseNumber(t, from); isRange {
