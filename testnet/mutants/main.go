@@ -39,7 +39,7 @@ var (
 	list    = flag.Bool("list", false, "list the mutants and exit")
 	only    = flag.String("only", "", "use only this `tool`, search or simulator, and the mutants that it can catch")
 	first   = flag.Int("first", 0, "the simulator's first `seed`")
-	seeds   = flag.Int("seeds", 1000, "number of seeds that the simulator tries")
+	seeds   = flag.Int("seeds", 3000, "number of seeds that the simulator tries")
 	timeout = flag.Duration("timeout", 10*time.Minute, "time limit of each run of a tool")
 	verbose = flag.Bool("v", false, "also print the output of the tool that catches a mutant")
 )
