@@ -130,6 +130,9 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 			return nil, err
 		}
 		tx, at, err := c.plan(ctx, w, o)
+		if err == nil {
+			err = c.guard.check(o.From) // planning may have waited for the next committee
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -3,10 +3,13 @@ package testnet_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
@@ -60,5 +63,35 @@ func TestTwoWalletsOfOneAccountDoNotConvictIt(t *testing.T) {
 		require.NoError(t, v.Peer("alice").Client.Resume(v.Peer("alice").Client.Address()))
 		waitStage(t, ctx, bob, pay(t, ctx, v.Peer("alice"), bob, 3), fastpay.StageFinalized)
 		v.requireSound(t)
+	})
+}
+
+// An order waits for the next committee, and meanwhile a payment of another wallet appears.
+func TestWaitingOrderIsRefusedAfterARivalPayment(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 93, func(cfg *testnet.Config) { quickEpochs(cfg); cfg.Validators, cfg.Aggregators = 2, 0 })
+		defer v.close(t)
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		waitStage(t, ctx, alice, payCents(t, ctx, alice, bob, 1), fastpay.StageFinalized)
+		next := v.File().Committees[0]
+		next.Epoch, next.Start = 2, uint64(time.Now().Unix())+40
+		proposal, err := v.Peer("dave").Validator.Propose(ctx, next, nil)
+		require.NoError(t, err)
+		v.approve(t, ctx, proposal, v.validators())
+		time.Sleep(time.Until(time.Unix(int64(next.Start)-3, 0)))
+
+		result := make(chan error)
+		go func() {
+			_, err := alice.Client.Pay(ctx, orderOf(bob, 100))
+			result <- err
+		}()
+		synctest.Wait()
+		rival := v.manualPayer(t, "alice")
+		env := rival.envelope(bob.Client.Address(), 1)
+		env.Seq = 5
+		tx := rival.sign(t, env)
+		require.NoError(t, alice.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddTx(tx)) }))
+		require.ErrorIs(t, <-result, client.ErrRival)
 	})
 }
