@@ -33,6 +33,27 @@ func TestThreeOfFourSuffice(t *testing.T) {
 	})
 }
 
+// With one of two validators down, a payment stays ACCEPTED without a QC. It certifies when the validator returns.
+func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 11, nil)
+		defer v.close(t)
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		disk := v.crash(t, "edgar")
+		id := pay(t, ctx, alice, bob, 10)
+		waitStage(t, ctx, bob, id, fastpay.StageAccepted)
+		time.Sleep(time.Minute)
+		for _, p := range []*testnet.Peer{alice, bob, v.Peer("dave"), v.Peer("olivia")} {
+			require.Equal(t, fastpay.StageAccepted, stage(p, id), p.Name)
+		}
+		v.restart(t, "edgar", disk)
+		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
+		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 5 * testnet.Dollar, "bob": 15 * testnet.Dollar})
+		v.requireSound(t)
+	})
+}
+
 // A validator, a second payer and the aggregator are partitioned off while the majority certifies and settles. Nothing
 // is certified twice, and after the partition heals every peer holds the same payments, QCs and stages.
 func TestPartitionHeals(t *testing.T) {
