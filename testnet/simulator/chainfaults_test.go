@@ -1,11 +1,13 @@
 package simulator
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
@@ -64,7 +66,7 @@ func (w *world) transact(from *ecdsa.PrivateKey, calls ...tx76.Call) {
 func (w *world) newTransaction(gas, tip uint64, calls ...tx76.Call) *tx76.Transaction {
 	tx := &tx76.Transaction{ChainID: w.rules.ChainID(), Gas: gas, Calls: calls}
 	tx.MaxPriorityFeePerGas.SetUint64(tip)
-	tx.MaxFeePerGas.SetUint64(devchain.MaxBaseFee + tip)
+	tx.MaxFeePerGas.SetUint64(max(devchain.MaxBaseFee, testnet.BaseFee) + tip)
 	w.locked(func() {
 		w.nonceKeys++
 		tx.NonceKey.SetUint64(w.nonceKeys)
@@ -250,8 +252,19 @@ func (w *world) awaitPayment(patience time.Duration) (p *payment) {
 	return p
 }
 
-// receivePolicy has a payee refuse all transfers for a while.
-func receivePolicy(w *world, e event, _ dice) { w.refuseTransfers(w.bystanders[0], e.length) }
+// receivePolicy has a payee refuse all transfers for a while. In a vault that concerns only payouts.
+func receivePolicy(w *world, e event, _ dice) {
+	if o := orderOf(addressOf(w.bystanders[0]), cent); w.inVault() {
+		o.Payout = true
+		w.users.Go(func() {
+			w.act(w.richWallet(), "payout", func(ctx context.Context, c *client.Client) error {
+				_, err := c.Pay(ctx, o)
+				return err
+			})
+		})
+	}
+	w.refuseTransfers(w.bystanders[0], e.length)
+}
 
 func (w *world) refuseTransfers(key *ecdsa.PrivateKey, length time.Duration) {
 	const rejectAll, allowAll = 0, 1
@@ -281,9 +294,10 @@ func sponsorPolicy(w *world, e event, d dice) {
 	faults.Wait()
 }
 
-// seizure has the issuer burn some of the vault's tokens, and replace them later.
+// seizure has the issuer burn some of the vault's tokens, and replace them later. Somebody deposits meanwhile.
 func seizure(w *world, e event, _ dice) {
 	w.enact(patron, setFrozen(w.vault(), 1), invoke(testnet.Asset, "burnBlocked(address,uint256)", word(w.vault()), number(dollar)), setFrozen(w.vault(), 0))
+	w.depositBlindly(patron, cent)
 	w.sleep(e.length)
 	w.enact(patron, setFrozen(w.vault(), 0), transfer(testnet.Asset, w.vault(), dollar))
 }

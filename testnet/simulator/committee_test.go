@@ -29,6 +29,9 @@ type epoch struct {
 	successor   *epoch // the proposal that is chosen at the newest block, or nil
 	void        bool   // it can no longer be chosen
 	stored      bool   // a validator has the proposal on its disk
+	// byHand means that an operator has approved the proposal without the validator, which may thus lack it.
+	byHand bool
+	held   map[*boot]time.Time // since when validators have certainly held the proposal
 }
 
 // addEpoch records a committee. newKeys holds the vote keys that its members do not use yet. mu must be held.
@@ -137,7 +140,10 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 func (w *world) addNewcomer() (h *host) {
 	w.locked(func() { h = w.addValidator(fmt.Sprintf("newcomer-%d", len(w.order))) })
 	w.enact(patron, transfer(w.feeToken, addressOf(h.account), ample))
-	w.operate(h, func() { w.powerOn(h) })
+	w.operate(h, func() {
+		w.powerOff(h) // the end of a crash of all validators may have started it
+		w.powerOn(h)
+	})
 	return h
 }
 
@@ -171,7 +177,7 @@ func (w *world) propose(h *host, old *epoch, start uint64, seats seating, newKey
 		if err == nil {
 			w.locked(func() {
 				e = w.addEpoch(proposal.Committee(), newKeys)
-				e.proposal, e.predecessor = proposal.Hash(), old
+				e.proposal, e.predecessor, e.held = proposal.Hash(), old, make(map[*boot]time.Time)
 			})
 		}
 	})

@@ -86,7 +86,7 @@ func foreignPayer(w *world, e event, d dice) {
 	for end := time.Now().Add(e.length); time.Now().Before(end) && w.sleep(between(d, time.Second, 4*time.Second)); {
 		env := w.invent(d, w.foreigner, 0)
 		env.Recipient = addressOf(pick(d, w.accomplices...))
-		env.Amount.SetUint64(dollar)
+		env.Amount.SetUint64(pick[uint64](d, dollar, dollar, dollar, cent-1))
 		s.deliver(d, w.sign(w.foreigner, env), w.honest(p2p.RoleValidator))
 	}
 }
@@ -104,6 +104,58 @@ func flood(w *world, e event, d dice) {
 	s.sendChain(w.invent(d, key, 0), key, 330, func() common.Address { return newAddress(d) })
 	w.sleep(w.blocks(4))
 	w.locked(func() { w.setState(addressOf(key), floods, false) })
+}
+
+// relay has two payers pass all their money back and forth, each as soon as the last payment has its QC.
+func relay(w *world, e event, d dice) {
+	s := w.newStranger(e.name("relay"))
+	if s == nil {
+		return
+	}
+	defer s.close()
+	w.awaitBlock()
+	for i := range maxDepth + 4 {
+		key := w.accomplices[i%2]
+		env := w.invent(d, key, 0)
+		var p *payment
+		w.locked(func() { p = w.lastRelayed(env.Sender) })
+		env.Recipient, env.Payout = addressOf(w.accomplices[1-i%2]), false
+		if p != nil {
+			env.Parents, env.ValidBefore = []fastpay.ID{p.id}, p.ValidBefore
+		}
+		w.locked(func() { env.Amount.SetUint64(uint64(max(1, w.leftAfterPath(&env)))) })
+		if p = w.sign(key, env); p == nil {
+			return
+		}
+		for _, h := range w.honest(p2p.RoleValidator) {
+			s.submit(h, &wirePayment{Tx: p.tx.Encode()})
+		}
+		w.sleep(2*w.roundTrip - time.Millisecond)
+	}
+}
+
+// lastRelayed returns the newest pending payment that one accomplice has made to the other, or nil. mu must be held.
+func (w *world) lastRelayed(to common.Address) *payment {
+	for _, p := range slices.Backward(w.payments.all) {
+		if p.Recipient == to && p.isCertifiable() && w.isPending(p) && !p.Payout && p.Asset == w.assetOf(to) {
+			return p
+		}
+	}
+	return nil
+}
+
+// leftAfterPath returns the largest amount that an envelope can pay if all cited payments count. mu must be held.
+func (w *world) leftAfterPath(env *fastpay.Envelope) int64 {
+	left, cited := w.balance(env.Sender)-int64(env.Fee.Uint64()), slices.Clone(env.Parents)
+	for _, prev := range w.predecessors(&payment{Envelope: *env}) {
+		left, cited = left-prev.debit(), append(cited, prev.Parents...)
+	}
+	for _, credit := range w.payments.all {
+		if slices.Contains(cited, credit.id) && w.chain.executed[credit.id] == nil {
+			left += int64(credit.Amount.Uint64())
+		}
+	}
+	return left
 }
 
 // sendChain sends a number of small payments to all validators. The first has the position and the parents of env.

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"context"
+	"math/big"
 	"slices"
 	"time"
 
@@ -38,7 +39,7 @@ func forger(w *world, e event, d dice) {
 	}
 }
 
-// checkProposals checks that a validator holds no invalid proposal.
+// checkProposals checks that a validator holds no invalid proposal, and records the others.
 func (w *world) checkProposals(h *host) {
 	w.use(h, func(_ context.Context, p *testnet.Peer) {
 		if p.Validator == nil {
@@ -48,6 +49,10 @@ func (w *world) checkProposals(h *host) {
 		w.locked(func() {
 			if slices.ContainsFunc(proposals, func(p *fastpay.Proposal) bool { return w.payments.malformed[p.Hash()] }) {
 				w.failLocked(checkValid, "%s holds an invalid proposal", h.name)
+			}
+			for _, e := range w.epochs[1:] {
+				isHeld := slices.ContainsFunc(proposals, func(p *fastpay.Proposal) bool { return p.Hash() == e.proposal })
+				e.held[h.boot()] = heldSince(e.held[h.boot()], isHeld)
 			}
 		})
 	})
@@ -59,9 +64,13 @@ func (s *stranger) sendMalformed(d dice, to *host) {
 	env, victim := w.invent(d, key, 0), w.host(w.wallets[0].name).wallet.address
 	env.Amount.SetOne()
 	env.Note = number(d.Uint64()) // no valid payment has the same id
-	var byAccessKey bool
+	var byAccessKey, highS bool
 	pick(d,
 		func() { byAccessKey = true },
+		func() { highS = true },
+		func() { env.Parents = []fastpay.ID{number(2), number(1)} },
+		func() { env.Parents = []fastpay.ID{{1}, {2}, {3}, {4}, {5}, {6}, {7}, {8}, {9}} },
+		func() { env.Recipient, env.Payout = env.Sender, false },
 		func() { env.ChainID++ },
 		func() { env.Asset[19] += 9 },
 		func() { env.MaxFee.AddUint64(&env.MaxFee, 1) },
@@ -91,6 +100,10 @@ func (s *stranger) sendMalformed(d dice, to *host) {
 	}
 	signature, err := tx76.SignSecp256k1(hash, key)
 	if id != (fastpay.ID{}) && w.must(err) {
+		if highS {
+			new(big.Int).Sub(crypto.S256().Params().N, new(big.Int).SetBytes(signature[32:64])).FillBytes(signature[32:64])
+			signature[64] = 27 + 28 - signature[64]
+		}
 		s.submit(to, &wirePayment{Tx: w.encode(&env, append(prefix, signature...))})
 	}
 }

@@ -38,6 +38,9 @@ func formerCommittee(w *world, e event, d dice) {
 				s.submit(h, &wirePayment{p.tx.Encode(), []rlp.RawValue{qc.Encode()}})
 			}
 			s.deliver(d, w.sign(key, w.invent(d, key, 10)), w.honest(p2p.RoleValidator))
+			if w.inVault() {
+				pick(d, w.settleAnything, w.appointAnother)(d, old, func(int) bool { return true })
+			}
 		}
 		if p := w.sign(key, w.invent(d, key, 0)); p != nil && p.epoch != old { // it never reaches the new committee
 			w.handToPayee(p, w.votesOf(old, p))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/testnet"
 	dto "github.com/prometheus/client_model/go"
@@ -21,6 +22,7 @@ type host struct {
 	name     string
 	role     p2p.Role
 	account  *ecdsa.PrivateKey // a validator's sponsor
+	nodeKey  netfile.Key       // of a validator's chain node, with sub-block lanes
 	wallet   *wallet           // nil unless it is a client
 	disk     *disk
 	node     atomic.Pointer[nodeState]
@@ -52,6 +54,7 @@ type host struct {
 // boot is one run of a host's peer.
 type boot struct {
 	span
+	height  uint64 // of the chain at its start
 	skew    time.Duration
 	voteKey ed25519.PrivateKey
 	key     *ecdsa.PrivateKey // a wallet's
@@ -97,7 +100,7 @@ func (w *world) host(name string) (h *host) {
 }
 
 func (w *world) newBoot(h *host) {
-	b := &boot{span: span{from: time.Now()}, skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
+	b := &boot{span: span{from: time.Now()}, height: w.chain.height(), skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
 	b.mayExit.Store(h.original != nil)
 	b.ctx, b.stop = context.WithCancel(w.ctx)
 	h.boots = append(h.boots, b)

@@ -62,8 +62,8 @@ var kinds = []kind{
 	{"seizure", 6, 1, nil, (*plan).inVault, seizure},
 
 	{"exit", 15, 1, (*plan).walletNames, (*plan).inVault, exit},
-	{"committee change", 12, 1, nil, nil, func(w *world, _ event, d dice) { w.changeCommittee(d, d.chance(50)) }},
-	{"key rotation", 5, 1, nil, nil, keyRotation},
+	{"committee change", 12, 1, nil, (*plan).mayChangeCommittee, func(w *world, _ event, d dice) { w.changeCommittee(d, d.chance(50)) }},
+	{"key rotation", 5, 1, nil, (*plan).mayChangeCommittee, keyRotation},
 
 	{"dishonest payer", 50, 2, nil, nil, dishonestPayer},
 	{"payer outside the protocol", 20, 2, nil, nil, strayingPayer},
@@ -71,13 +71,21 @@ var kinds = []kind{
 	{"flood of payments", 25, 1, nil, (*plan).mayBuildBacklog, flood},
 	{"forger", 20, 1, nil, nil, forger},
 	{kindCorrupted, 55, 2, (*plan).validators, (*plan).toleratesFaults, dishonestValidator},
-	{"dishonest former committee", 6, 1, nil, nil, formerCommittee},
+	{"dishonest former committee", 6, 1, nil, (*plan).mayChangeCommittee, formerCommittee},
 	{"dishonest submitter", 18, 1, nil, nil, dishonestSubmitter},
+	{"dishonest caller", 25, 1, nil, (*plan).inVault, dishonestCaller},
+	{"dishonest deployer", 10, 1, nil, (*plan).inVault, dishonestDeployer},
+	{"relay of credits", 12, 1, nil, (*plan).mayBuildDeepChains, relay},
 }
 
 // mayBuildBacklog reports whether payments can be certified much faster than a vault executes them.
 func (p *plan) mayBuildBacklog() bool {
 	return p.inVault() && p.blockTime >= 3*time.Second && p.wealthy() && p.perPayer == noPayerLimit
+}
+
+// mayBuildDeepChains reports whether more payments than the limit of depth can follow each other within a block time.
+func (p *plan) mayBuildDeepChains() bool {
+	return p.blockTime > 2*maxDepth*p.roundTrip && p.wealthy() && p.perPayer == noPayerLimit
 }
 
 // toleratesFaults reports whether a quorum remains without the lightest validator.

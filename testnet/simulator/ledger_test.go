@@ -28,6 +28,9 @@ type ledger struct {
 	approvals map[approver]common.Hash
 	elects    bool
 	appointed map[common.Hash]uint64 // the height at which the vault registered each committee
+	// last is the transaction with the hash lastHash, whose logs are being read.
+	last     *transaction
+	lastHash common.Hash
 	// states records when an account was frozen, refused transfers, had a pending exit, or had no fee token.
 	states map[state]*spans
 }
@@ -54,6 +57,7 @@ type move struct {
 	from, to common.Address
 	amount   uint64
 	height   uint64
+	tx       common.Hash
 }
 
 type state struct {
@@ -254,7 +258,7 @@ func (w *world) readTransaction(logs []types.Log) {
 		moved    *move
 		memos    int
 	)
-	for _, l := range logs {
+	for n, l := range logs {
 		address := func(i int) common.Address { return common.BytesToAddress(l.Topics[i][:]) }
 		data := func(i int) int64 {
 			return new(big.Int).SetBytes(l.Data[min(32*i, len(l.Data)):min(32*i+32, len(l.Data))]).Int64()
@@ -278,11 +282,19 @@ func (w *world) readTransaction(logs []types.Log) {
 				laneUser = address(1)
 			}
 		case topicMoved, topicMovedV1:
-			w.readMoved(&move{l.Topics[1], address(2), address(3), uint64(data(1)), l.BlockNumber}, data(3))
+			m := &move{l.Topics[1], address(2), address(3), uint64(data(1)), l.BlockNumber, l.TxHash}
+			if n > 0 && logs[n-1].Topics[0] == topicTransfer && logs[n-1].Topics[2] == word(w.vault()) && m.from == (common.Address{}) {
+				w.checkDeposit(m)
+			}
+			w.readMoved(m, data(3), &l)
 		case topicExiting:
+			w.checkExitRequest(address(2), w.transactionOf(&l))
 			w.setState(address(2), exiting, true)
 		case topicAppointed:
-			w.chain.appointed[l.Topics[1]] = l.BlockNumber
+			if l.Address == w.vault() {
+				w.checkAppointment(l.Topics[1])
+				w.chain.appointed[l.Topics[1]] = l.BlockNumber
+			}
 		case topicBlacklist:
 			w.setState(address(3), frozen, data(0) == 1)
 		case topicReceivePolicy:
@@ -304,8 +316,11 @@ func (w *world) readTransaction(logs []types.Log) {
 }
 
 // readMoved records a change of balances in the vault.
-func (w *world) readMoved(m *move, fee int64) {
+func (w *world) readMoved(m *move, fee int64, l *types.Log) {
 	var nobody common.Address
+	if m.id != (common.Hash{}) {
+		w.checkExecution(m.id, w.transactionOf(l))
+	}
 	if m.from != nobody {
 		w.chain.debit(holding{inside, m.from}, int64(m.amount)+fee)
 	}
@@ -317,9 +332,10 @@ func (w *world) readMoved(m *move, fee int64) {
 		w.chain.moves = append(w.chain.moves, m)
 		w.execute(m)
 	case m.to != nobody:
-	case last >= 0 && w.chain.moves[last].height == m.height && w.chain.moves[last].to == m.from && w.chain.moves[last].amount == m.amount:
-		// This is the second log of a payout.
+	case last >= 0 && w.chain.moves[last].tx == l.TxHash: // only settle logs both payments and money that leaves
+		w.checkPayout(m.from)
 	default:
+		w.checkExit(m.from, w.transactionOf(l))
 		w.setState(m.from, exiting, false)
 	}
 }

@@ -109,18 +109,25 @@ func (w *world) isFlooded(from, to time.Time) bool {
 	return slices.ContainsFunc(w.accomplices, func(key *ecdsa.PrivateKey) bool { return w.chain.periods(addressOf(key), floods).touch(from, to) })
 }
 
-// slowCertification describes how an honest payment on a calm network has failed to get its QC, or returns "".
+// hasCalmQuorum reports whether a payment that waits for nothing has had its payer and a quorum without any fault so far.
+func (w *world) hasCalmQuorum(p *payment, until time.Time) bool {
+	return w.waitsForNothing(p, p.seen) && w.hosts[w.names[p.Sender]].awake(w.began, until) && !w.contested.touch(w.began, until) &&
+		isQuorum(p.epoch.committee, func(i int) bool { return p.epoch.members[i].sound(w.began, until) })
+}
+
+// slowCertification describes how an honest payment has failed to get its QC on a calm network or from a calm quorum,
+// or returns "".
 func (w *world) slowCertification(p *payment) string {
 	payer, from, due := w.hosts[w.names[p.Sender]], p.seen.Add(-w.viewLag()), p.seen.Add(10*time.Second+w.blocks(3))
 	switch {
-	case !w.isHonestPayment(p) || !w.calm(from, due) || due.After(time.Now()):
+	case !w.isHonestPayment(p) || !w.calm(from, due) && !w.hasCalmQuorum(p, due) || due.After(time.Now()):
 	case w.perPayer != noPayerLimit || len(w.epochs) > 1 || !w.fifo && !w.inVault() && len(w.ancestors(p, w.pendingAt(from))) > 1:
 	case w.chain.disturbed(from, due):
 	case slices.ContainsFunc(w.ancestors(p, w.pendingAt(from))[1:], func(a *payment) bool { return a.seen.Before(from) && !w.calm(a.seen, from) }):
 	case !p.rejected.IsZero():
-		return "was REJECTED on a calm network"
+		return "was REJECTED, although a quorum had no fault"
 	case w.chain.executed[p.id] == nil && p.proved[payer].IsZero(), p.proved[payer].After(due):
-		return "had no QC after " + due.Sub(p.seen).String() + " on a calm network"
+		return "had no QC after " + due.Sub(p.seen).String() + ", although a quorum had no fault"
 	}
 	return ""
 }
@@ -141,7 +148,7 @@ func (w *world) abandoned(p *payment) string {
 // "". Each other validator may waste a turn.
 func (w *world) slowSettlement(p *payment) string {
 	m := w.chain.executed[p.id]
-	if m == nil {
+	if m == nil || w.inSubBlocks() && !w.homeCanSettle(p) {
 		return ""
 	}
 	executed := w.chain.lanes[p.Sender][p.Seq].at

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -52,10 +53,27 @@ type nodeState struct {
 func (w *world) dial(name string, chain *devchain.Chain, options tempo.Options) *tempo.Chain {
 	h := w.host(name)
 	heads := chain.Client
-	if slices.ContainsFunc(w.events, func(e event) bool { return e.target == name && strings.HasSuffix(e.kind.name, " node") }) {
+	if w.hasNodeFaults(name) {
 		heads = func() *rpc.Client { return rpc.DialInProc(rpc.NewServer()) }
 	}
-	return tempo.NewInProcess(&node{w, h, h.boot(), chain, chain.Handler()}, heads(), options)
+	next := chain.Handler()
+	if h.nodeKey != (netfile.Key{}) {
+		next = atPath(next, devchain.ValidatorPath(h.nodeKey))
+	}
+	return tempo.NewInProcess(&node{w, h, h.boot(), chain, next}, heads(), options)
+}
+
+func (p *plan) hasNodeFaults(name string) bool {
+	return slices.ContainsFunc(p.events, func(e event) bool { return e.target == name && strings.HasSuffix(e.kind.name, " node") })
+}
+
+// atPath directs all requests to one path of a handler.
+func atPath(next http.Handler, path string) http.Handler {
+	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		r = r.Clone(r.Context())
+		r.URL.Path = path
+		next.ServeHTTP(out, r)
+	})
 }
 
 // node is the chain node of one boot of a host.

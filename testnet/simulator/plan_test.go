@@ -107,6 +107,8 @@ func newPlan(seed uint64) plan {
 	p := plan{seed: seed, lane: netfile.PaymentLane, fork: pick(d, devchain.T4, devchain.T12, devchain.T12), fifo: d.chance(50)}
 	if seed%2 == 1 {
 		p.lane, p.fork, p.vaultVersion = netfile.VaultLane, devchain.T12, pick(d, vault.V1, vault.V2, vault.V2, vault.V2)
+	} else if seed%16 == 14 {
+		p.lane, p.fork = netfile.SubBlockLane, devchain.T3
 	}
 	p.blockTime = pick(d, time.Second/2, time.Second, time.Second, 2*time.Second, 2*time.Second, 3*time.Second, 5*time.Second)
 	p.finalityLag, p.roundTrip = pick[uint64](d, 0, 1, 1, 2), between(d, 1, 120*time.Millisecond/time.Millisecond)*time.Millisecond
@@ -114,7 +116,7 @@ func newPlan(seed uint64) plan {
 	p.minSettle = max(blocks, p.seconds(4)) + 3 + pick[uint64](d, 0, 0, 3, 10)
 	p.defaultLife = p.minSettle + pick[uint64](d, 12, 20, 20, 35, 80)
 	p.maxLife = max(p.defaultLife+between[uint64](d, 5, 15), p.minSettle+10+p.seconds(p.finalityLag+1)) // section 8
-	p.fees, p.gasInAsset = p.vaultVersion != vault.V1 && d.chance(50), d.chance(30)
+	p.fees, p.gasInAsset = p.vaultVersion != vault.V1 && !p.inSubBlocks() && d.chance(50), d.chance(30)
 	p.sponsorBalance = pick[uint64](d, ample, ample, ample, ample, dollar, 20*cent)
 	p.perPayer = noPayerLimit
 	if d.IntN(6) == 5 {
@@ -183,6 +185,11 @@ func (p *plan) blocks(n uint64) time.Duration { return time.Duration(p.seconds(n
 func (p *plan) inVault() bool { return p.lane == netfile.VaultLane }
 
 func (p *plan) inAccounts() bool { return !p.inVault() }
+
+func (p *plan) inSubBlocks() bool { return p.lane == netfile.SubBlockLane }
+
+// mayChangeCommittee is false with sub-block lanes, because the embedded chain has a fixed set of nodes.
+func (p *plan) mayChangeCommittee() bool { return !p.inSubBlocks() }
 
 // wealthy reports whether the validators can pay for any number of payments.
 func (p *plan) wealthy() bool { return p.sponsorBalance == ample && p.budget == 0 }

@@ -20,7 +20,7 @@ const (
 func (w *world) checkSettlement() {
 	w.locked(func() {
 		for _, p := range w.payments.all {
-			if w.chain.executed[p.id] != nil || len(p.proved) == 0 {
+			if w.chain.executed[p.id] != nil || len(p.proved) == 0 || w.inSubBlocks() && !w.homeCanSettle(p) {
 				continue
 			}
 			check, party := checkAccepted, w.responsibleForAccepted(p)

@@ -41,7 +41,7 @@ const (
 	keptReceipts = 64
 )
 
-// otherAsset is a second token of the network. The wallets do not use it.
+// otherAsset is a second token of the network, with a minimum amount of a cent. The wallets do not use it.
 var otherAsset = tempo.BetaUSD
 
 // patron is the development account. It pays the gas of the simulator's own transactions, and it is the issuer.
@@ -119,7 +119,9 @@ func (w *world) start() (err error) {
 			invoke(testnet.Asset, "changeTransferPolicyId(uint64)", number(blacklist)))
 	}
 	for _, key := range w.accomplices {
-		w.fundAccomplice(key)
+		if w.inVault() {
+			w.depositBlindly(key, accompliceBalance)
+		}
 	}
 	w.mineBlock()
 	w.tasks.Go(w.mine)
@@ -128,13 +130,11 @@ func (w *world) start() (err error) {
 	return w.network.WaitReady(ctx)
 }
 
-// fundAccomplice gives an accomplice money that it can pay with.
-func (w *world) fundAccomplice(key *ecdsa.PrivateKey) {
-	if w.inVault() {
-		contract, amount := w.vault(), uint256.NewInt(accompliceBalance)
-		w.transact(key, tx76.Call{To: &testnet.Asset, Input: tempo.EncodeApprove(contract, amount)},
-			tx76.Call{To: &contract, Input: vault.EncodeDeposit(testnet.Asset, amount.ToBig())})
-	}
+// depositBlindly deposits an account's money, without the checks of a wallet.
+func (w *world) depositBlindly(key *ecdsa.PrivateKey, units uint64) {
+	contract, amount := w.vault(), uint256.NewInt(units)
+	w.transact(key, tx76.Call{To: &testnet.Asset, Input: tempo.EncodeApprove(contract, amount)},
+		tx76.Call{To: &contract, Input: vault.EncodeDeposit(testnet.Asset, amount.ToBig())})
 }
 
 const accompliceBalance = 10 * dollar
@@ -188,10 +188,13 @@ func (w *world) editFile(f *netfile.File) {
 	}
 	if w.has(kindForeigner) {
 		other := f.Assets[0]
-		other.Symbol, other.Address = "other", netfile.Address(otherAsset)
+		other.Symbol, other.Address, other.MinAmount = "other", netfile.Address(otherAsset), netfile.Amount{cent}
 		f.Assets = append(f.Assets, other)
 	}
 	for i, name := range w.validators() {
+		if w.inSubBlocks() {
+			w.hosts[name].nodeKey = f.Committees[0].Members[i].NodeKey
+		}
 		f.Committees[0].Members[i] = w.seat(w.hosts[name], w.hosts[name].voteKey, w.weights[i])
 	}
 }
@@ -199,7 +202,7 @@ func (w *world) editFile(f *netfile.File) {
 // seat returns a validator's entry in a committee.
 func (w *world) seat(h *host, key ed25519.PrivateKey, weight uint64) netfile.Member {
 	m := netfile.Member{
-		Name: h.name, Key: netfile.Key(key.Public().(ed25519.PublicKey)), Weight: weight,
+		Name: h.name, Key: netfile.Key(key.Public().(ed25519.PublicKey)), Weight: weight, NodeKey: h.nodeKey,
 		Sponsor: netfile.Address(addressOf(h.account)), Addresses: []string{w.links.Host(h.name).Addr()},
 	}
 	if w.inVault() {
@@ -251,4 +254,6 @@ func (w *world) editChain(c *devchain.Config) {
 func (w *world) hasOwnGas(h *host) bool { return h.wallet.hasGas && (w.inVault() || !w.gasInAsset) }
 
 // canSettle reports whether a wallet can pay for settling any number of payments.
-func (w *world) canSettle(h *host) bool { return w.hasOwnGas(h) && !h.wallet.frugal }
+func (w *world) canSettle(h *host) bool {
+	return w.hasOwnGas(h) && !h.wallet.frugal && !w.inSubBlocks()
+}

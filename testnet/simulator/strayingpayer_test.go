@@ -41,7 +41,7 @@ func strayingPayer(w *world, e event, d dice) {
 	switch {
 	case p == nil || !w.sleep(between(d, 0, 3*w.roundTrip)):
 	case w.inVault():
-		w.leaveVault(key)
+		w.leaveVault(d, key)
 	default:
 		w.void(d, key, p)
 	}
@@ -81,11 +81,16 @@ func (w *world) stray(key *ecdsa.PrivateKey) (balance uint64) {
 	return balance
 }
 
-func (w *world) leaveVault(key *ecdsa.PrivateKey) {
-	contract, account := w.vault(), addressOf(key)
-	w.transact(key, tx76.Call{To: &contract, Input: w.vaultVersion.EncodeRequestExit(testnet.Asset, account)})
-	if w.sleep(time.Duration(w.maxLife)*time.Second + w.blocks(1)) {
-		w.enact(key, tx76.Call{To: &contract, Input: w.vaultVersion.EncodeCompleteExit(testnet.Asset, account)})
+// leaveVault exits the vault. It also repeats the request, or tries to complete the exit early.
+func (w *world) leaveVault(d dice, key *ecdsa.PrivateKey) {
+	account, delay := addressOf(key), time.Duration(w.maxLife)*time.Second+w.blocks(1)
+	request, complete := w.vaultVersion.EncodeRequestExit(testnet.Asset, account), w.vaultVersion.EncodeCompleteExit(testnet.Asset, account)
+	early := between(d, 0, delay/2)
+	w.callVault(key, request)
+	w.sleep(early)
+	w.callVault(key, pick(d, request, complete))
+	if w.sleep(delay - early) {
+		w.enact(key, tx76.Call{To: new(w.vault()), Input: complete})
 	}
 }
 

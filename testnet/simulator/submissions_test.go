@@ -8,6 +8,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -132,6 +133,8 @@ func (w *world) checkSubmissions() {
 				fault := w.transactionFault
 				if w.inVault() {
 					fault = w.batchFault
+				} else if w.inSubBlocks() {
+					fault = w.subBlockFault
 				}
 				if problem := fault(s); problem != "" {
 					w.failLocked(checkSubmitting, "%s has submitted %s at %.3f, although %s", h.name, w.describe(s.payments[0]), s.at.Sub(w.began).Seconds(), problem)
@@ -143,7 +146,7 @@ func (w *world) checkSubmissions() {
 				continue
 			}
 			problem := w.missedPush(p)
-			if !w.inVault() && w.wealthy() {
+			if w.lane == netfile.PaymentLane && w.wealthy() {
 				problem = cmp.Or(problem, w.missedFirstTurn(p), w.missedUrgency(p), w.missedResend(p))
 			}
 			if problem != "" {

@@ -16,6 +16,9 @@ const (
 	checkOneVote = "one vote per slot"
 )
 
+// maxDepth limits chains of pending credits, and a validator's votes in a lane above the last certified slot.
+const maxDepth = 32
+
 // checkVote checks an honest validator's vote. prompt means that the validator has just signed it.
 func (w *world) checkVote(p *payment, vote *fastpay.Certificate, prompt bool) {
 	signer := vote.Signer()
@@ -35,7 +38,7 @@ func (w *world) checkVote(p *payment, vote *fastpay.Certificate, prompt bool) {
 	problem := w.timelessFault(p)
 	// A vote that was stored before a restart is signed regardless of time (rule 1).
 	prompt = prompt && p.seen.After(voter.boot().from) && voter.rolledBack.IsZero()
-	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.awake(since, time.Now()) {
+	if since := time.Now().Add(-w.viewLag()); problem == "" && prompt && voter.awake(since, time.Now()) && !w.mayAwaitProposal(voter, p.epoch, since) {
 		problem = cmp.Or(w.currentFault(p, since), w.laneFault(p, signer, since), w.fundsFault(p, since), w.admissionFault(p, signer, since))
 	}
 	if problem != "" {
@@ -80,6 +83,8 @@ func (w *world) timelessFault(p *payment) string {
 		return "it is valid for longer than max_life"
 	case p.Restart > final:
 		return "its restart is in the future"
+	case p.Asset == otherAsset && p.Amount.LtUint64(cent):
+		return "its amount is below the minimum"
 	case p.Fee.Lt(&fees.Base):
 		return "its fee is too low"
 	case p.Fee.Uint64() < fees.Base.Uint64()+fees.Surcharge.Uint64() && w.createsState(p):
@@ -150,7 +155,11 @@ func (w *world) laneFault(p *payment, signer int, since time.Time) string {
 	if prev := w.payments.byID[p.Prev]; prev != nil && hasVoted(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
 		return "its predecessor is of another generation"
 	}
-	for _, prev := range w.predecessors(p) {
+	path := w.predecessors(p)
+	if len(path) >= maxDepth && !slices.ContainsFunc(path[:maxDepth], func(prev *payment) bool { return prev.isCertifiable() || prev.votes[signer] == nil }) {
+		return "too many of its predecessors wait for a quorum"
+	}
+	for _, prev := range path {
 		if prev.ValidBefore < uint64(since.Unix())+w.leastLeft(prev)/2 {
 			return "its predecessor " + short(prev.id) + " has no margin"
 		}
@@ -164,7 +173,7 @@ func (w *world) fundsFault(p *payment, since time.Time) string {
 	for _, own := range append(w.ancestors(p, func(a *payment) bool { return a.Sender == p.Sender && w.pendingAt(since)(a) })[1:], p) {
 		for _, id := range own.Parents {
 			credit := w.payments.byID[id]
-			if credit != nil && !counted[id] && w.chain.executed[id] == nil && timeOf(credit.ValidBefore).After(since) &&
+			if credit != nil && !counted[id] && w.chain.executed[id] == nil && timeOf(credit.ValidBefore).After(since) && w.leastDepth(credit, since) <= maxDepth &&
 				!w.chain.periods(credit.Sender, frozen).cover(since, time.Now()) {
 				available, counted[id] = available+int64(credit.Amount.Uint64()), true
 			}
@@ -177,6 +186,17 @@ func (w *world) fundsFault(p *payment, since time.Time) string {
 		return "at most " + money(available) + " are available"
 	}
 	return ""
+}
+
+// leastDepth returns the length of the chain of pending payments that ends in p, in which each has needed its only parent
+// since a time.
+func (w *world) leastDepth(p *payment, since time.Time) (depth int) {
+	for ; p != nil && w.isPending(p); p = w.payments.byID[p.Parents[0]] {
+		if depth++; len(p.Parents) != 1 || p.debit() <= w.mostSince(w.funds(p.Sender), since) {
+			break
+		}
+	}
+	return depth
 }
 
 // createsState reports whether a payment certainly requires the surcharge (section 4.9).
