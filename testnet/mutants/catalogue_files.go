@@ -31,6 +31,7 @@ const (
 	journal           file = "validator/journal.go"
 	recovery          file = "validator/recover.go"
 	register          file = "validator/register.go"
+	subBlock          file = "validator/internal/settle/subblock.go"
 	turns             file = "validator/internal/settle/turns.go"
 	validator         file = "validator/validator.go"
 	validatorElection file = "validator/election.go"
@@ -47,6 +48,7 @@ const (
 	vaultAcceptance file = "client/acceptance/vault.go"
 
 	backing     file = "tempo/backing.go"
+	custody     file = "p2p/peer/vault.go"
 	planner     file = "p2p/planner/order.go"
 	vaultSource file = "tempo/source_vault.go"
 )

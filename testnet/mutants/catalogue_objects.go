@@ -11,6 +11,8 @@ var (
 var objects = []mutant{
 	behavior("quorum", "1: a quorum is more than two thirds of the weight",
 		file("fastpay/committee.go").replace("QuorumOf", "2*total/3 + 1", "(total+1)/2")),
+	behavior("quorum-suffices", "1: payments are certified while less than a third of the weight is down",
+		file("fastpay/committee.go").replace("QuorumOf", "2*total/3 + 1", "total")),
 	behavior("chain-id", "1: a payment is for the committee's chain",
 		envelope.never("check", "e.ChainID != c.ChainID()")),
 	behavior("recipient", "1: the recipient is not zero, a token or a virtual address",
@@ -51,4 +53,16 @@ var objects = []mutant{
 	behavior("succession-signature", "1: all signatures of a succession verify",
 		succession.before("VerifyWord", "if !c.verify(", "return nil"),
 		succession.skip("VerifyWordFor", "if !c.scheme.verifyAppointment(")),
+}
+
+// limits are the mutants of those limits of sections 1 and 8 that decide whether a payment gets a vote.
+var limits = []mutant{
+	behavior("min-amount", "1: the amount reaches min_amount", rules.never("checkPolicy", "e.Amount.Lt(&a.MinAmount)")),
+	behavior("self-payment", "1: the recipient is not the sender", envelope.never("check", "e.Recipient == e.Sender")),
+	behavior("low-s", "1: a signature has a low s", file("tempo/tx76/secp256k1.go").first("lowS", "return true")),
+	behavior("parents-order", "1: the parents ascend strictly", envelope.never("check", "e.Parents[i-1].Cmp(e.Parents[i]) >= 0")),
+	behavior("parents-count", "8: a payment cites at most 8 parents", envelope.never("check", "len(e.Parents) > MaxParents")),
+	behavior("open-votes", "8: a validator has at most 32 votes above a lane's last certified slot",
+		ledger.never("checkTimes", "l.uncertified(tx, lane, v) >= MaxDepth")),
+	behavior("credit-depth", "8: a chain of pending credits has at most 32 payments", ledgerPath.always("credit", "s.depth <= MaxDepth")),
 }

@@ -11,10 +11,12 @@
 // All mutants are compiled into one build with go build -overlay, so the shipped code has no switches. The environment
 // variable ALLEGRO_MUTANT lists those that are active at run time.
 //
-// The catalogue covers the rules whose removal changes what honest peers decide about money or report. It leaves out
-// the limits of section 8, sub-block lanes, the Solidity contract, the checks of the contract at start, and the tuning
-// values that the spec marks as local, unless settlement depends on them. A rule that the product enforces in several
-// places is disabled in all of them.
+// The catalogue covers the rules whose removal changes what honest peers or the vault decide about money, or what peers
+// report. It leaves out the limits that only bound memory and traffic, the validation of configuration files, and the
+// tuning values that the spec marks as local, unless settlement depends on them. A rule that the product enforces in
+// several places is disabled in all of them.
+//
+// Compiling the contract's mutants requires npm ci in tempo/vault/solc.
 package main
 
 import (
@@ -127,7 +129,7 @@ func build(ctx context.Context, jobs []job, tmp string) error {
 		return fmt.Errorf("finding the module: %w", err)
 	}
 	root := filepath.Dir(strings.TrimSpace(string(gomod)))
-	overlay, err := writeOverlay(root, tmp, catalogue)
+	overlay, err := writeOverlay(ctx, root, tmp, catalogue)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ func TestCatalogueMatchesTheProduct(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	delete(sources, file(vaultV2))
 	for f, text := range sources {
 		if _, err := parser.ParseFile(token.NewFileSet(), string(f), text, parser.SkipObjectResolution); err != nil {
 			t.Error(err)

@@ -3,11 +3,13 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,6 +23,8 @@ const (
 	variable = "ALLEGRO_MUTANT"
 	// effectPrefix begins the line that a mutant prints when it first changes what the product does.
 	effectPrefix = "mutant in effect: "
+	// switchFile is the name of the file with switchSource.
+	switchFile = "mutant_switch.go"
 )
 
 // switchSource is added to each edited package, after the package clause.
@@ -56,7 +60,7 @@ func mutated[T comparable](name string, replacement, original T) T {
 `
 
 // writeOverlay writes the mutated sources of the module at root into dir, and returns the file for go build -overlay.
-func writeOverlay(root, dir string, mutants []mutant) (string, error) {
+func writeOverlay(ctx context.Context, root, dir string, mutants []mutant) (string, error) {
 	sources, err := mutate(root, mutants)
 	if err != nil {
 		return "", err
@@ -72,6 +76,12 @@ func writeOverlay(root, dir string, mutants []mutant) (string, error) {
 		}
 		overlay.Replace[filepath.Join(root, string(f))] = copied
 	}
+	if sources[file(vaultV2)] != nil {
+		if err := compileContract(ctx, root, dir); err != nil {
+			return "", err
+		}
+		overlay.Replace[filepath.Join(root, string(vaultV2Artifact))] = filepath.Join(dir, string(vaultV2Artifact))
+	}
 	encoded, err := json.Marshal(overlay)
 	if err != nil {
 		return "", err
@@ -83,7 +93,7 @@ func writeOverlay(root, dir string, mutants []mutant) (string, error) {
 // mutate returns the files that the mutants change or add.
 func mutate(root string, mutants []mutant) (map[file][]byte, error) {
 	sources := make(map[file]*source)
-	for _, m := range mutants {
+	for _, m := range slices.DeleteFunc(slices.Clone(mutants), mutant.editsContract) {
 		for _, e := range m.edits {
 			if sources[e.file] == nil {
 				s, err := readSource(filepath.Join(root, string(e.file)))
@@ -100,10 +110,12 @@ func mutate(root string, mutants []mutant) (map[file][]byte, error) {
 	mutated := make(map[file][]byte)
 	for f, s := range sources {
 		mutated[f] = s.rewrite()
-		added := file(path.Join(path.Dir(string(f)), "mutant_switch.go"))
+		added := file(path.Join(path.Dir(string(f)), switchFile))
 		mutated[added] = []byte("package " + s.syntax.Name.Name + "\n" + switchSource)
 	}
-	return mutated, nil
+	ofContract, err := mutateContract(root, mutants)
+	maps.Copy(mutated, ofContract)
+	return mutated, err
 }
 
 // A source is a parsed file with the code to insert into it.

@@ -84,7 +84,7 @@ func TestEditMustMatchOnce(t *testing.T) {
 
 func TestOverlay(t *testing.T) {
 	root := writeSample(t)
-	name, err := writeOverlay(root, t.TempDir(), []mutant{behavior("a", "", sample.never("g", "a > 0"))})
+	name, err := writeOverlay(t.Context(), root, t.TempDir(), []mutant{behavior("a", "", sample.never("g", "a > 0"))})
 	require.NoError(t, err)
 	read := func(name string) string {
 		text, err := os.ReadFile(name)

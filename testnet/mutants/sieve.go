@@ -62,6 +62,7 @@ func (s *sieve) sift(ctx context.Context, run runner, trials []trial, mutants []
 
 // try runs a trial with a group of mutants. While it fails, try finds one culprit by bisection and removes it.
 func (s *sieve) try(t trial, group []string, run func([]string) (result, error)) error {
+	var baselines int
 	for group = s.remaining(t, group); len(group) > 0; group = s.remaining(t, group) {
 		suspects, tried := group, group
 		for {
@@ -77,7 +78,7 @@ func (s *sieve) try(t trial, group []string, run func([]string) (result, error))
 			case len(tried) > 1:
 				suspects = without(tried, without(tried, r.effective))
 			default:
-				if err := s.confirm(t, tried[0], r, run); err != nil {
+				if err := s.confirm(t, tried[0], r, &baselines, run); err != nil {
 					return err
 				}
 				group, suspects = without(group, tried), nil
@@ -116,9 +117,9 @@ func (s *sieve) likelierHalf(suspects []string) []string {
 // baselineRuns is how often a trial must pass without a mutant. The simulator's runs of one seed differ.
 const baselineRuns = 2
 
-// confirm records a trial that has failed with one mutant.
-func (s *sieve) confirm(t trial, name string, r result, run func([]string) (result, error)) error {
-	for range baselineRuns {
+// confirm records a trial that has failed with one mutant. baselines counts its runs without any.
+func (s *sieve) confirm(t trial, name string, r result, baselines *int, run func([]string) (result, error)) error {
+	for ; *baselines < baselineRuns; *baselines++ {
 		baseline, err := run(nil)
 		if err != nil {
 			return err

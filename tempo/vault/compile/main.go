@@ -1,5 +1,6 @@
 // Command compile builds the JSON artifact of each version of the contract from its source in the working directory.
-// Run it with go generate in tempo/vault, after npm ci in its folder solc.
+// Run it with go generate in tempo/vault, after npm ci in its folder solc. Arguments name other sources instead, as paths
+// without the extension.
 package main
 
 import (
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 )
 
@@ -15,6 +17,9 @@ import (
 var contracts = []string{"Vault", "VaultV2"}
 
 func main() {
+	if len(os.Args) > 1 {
+		contracts = os.Args[1:]
+	}
 	for _, contract := range contracts {
 		text, err := compile("solc/node_modules/.bin/solcjs", contract)
 		if err == nil {
@@ -27,10 +32,11 @@ func main() {
 	}
 }
 
-// compile returns a contract's ABI and code, as built by the compiler at the given path.
-func compile(compiler, contract string) ([]byte, error) {
+// compile returns a contract's ABI and code, as built by a compiler. path is its source without the extension.
+func compile(compiler, path string) ([]byte, error) {
+	contract := filepath.Base(path)
 	source := contract + ".sol"
-	text, err := os.ReadFile(source)
+	text, err := os.ReadFile(path + ".sol")
 	if err != nil {
 		return nil, err
 	}
