@@ -38,7 +38,8 @@ func formerCommittee(w *world, e event, d dice) {
 				s.submit(h, &wirePayment{p.tx.Encode(), []rlp.RawValue{qc.Encode()}})
 			}
 			s.deliver(d, w.sign(key, w.invent(d, key, 10)), w.honest(p2p.RoleValidator))
-			if w.inVault() {
+			var relieved bool // until then the vault has to trust it
+			if w.locked(func() { relieved = w.isAppointed(old.successor.committee.ID()) }); relieved {
 				pick(d, w.settleAnything, w.appointAnother)(d, old, func(int) bool { return true })
 			}
 		}

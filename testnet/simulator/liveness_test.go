@@ -77,7 +77,7 @@ func (w *world) cannotPay(h *host) bool {
 		}
 	}
 	return funds < 10*cent || w.chain.periods(account, exiting).cover(now, now) ||
-		uint64(len(w.payments.bySender[account])) >= w.perPayer || w.budget > 0 || w.fees && h.wallet.frugal
+		uint64(len(w.payments.bySender[account])) >= w.perPayer || w.budget > 0 || w.fees && h.wallet.frugal || w.mayLackHistory(nil)
 }
 
 // checkPromptness checks the speed of payments at times when nothing prevented it.
@@ -122,7 +122,7 @@ func (w *world) slowCertification(p *payment) string {
 	switch {
 	case !w.isHonestPayment(p) || !w.calm(from, due) && !w.hasCalmQuorum(p, due) || due.After(time.Now()):
 	case w.perPayer != noPayerLimit || len(w.epochs) > 1 || !w.fifo && !w.inVault() && len(w.ancestors(p, w.pendingAt(from))) > 1:
-	case w.chain.disturbed(from, due):
+	case w.chain.disturbed(from, due), w.mayLackHistory(nil):
 	case slices.ContainsFunc(w.ancestors(p, w.pendingAt(from))[1:], func(a *payment) bool { return a.seen.Before(from) && !w.calm(a.seen, from) }):
 	case !p.rejected.IsZero():
 		return "was REJECTED, although a quorum had no fault"
@@ -138,7 +138,7 @@ func (w *world) abandoned(p *payment) string {
 	from := due.Add(-5 * time.Second)
 	if p.isCertifiable() || !w.isHonestPayment(p) || len(w.epochs) > 1 || w.perPayer != noPayerLimit || len(p.Parents) > 0 ||
 		!p.seen.Before(from) || due.After(time.Now()) || !w.calm(from.Add(-w.viewLag()), due) || w.chain.disturbed(w.began, due) ||
-		!w.pendingAt(due)(p) || !w.waitsForNothing(p, p.seen) {
+		!w.pendingAt(due)(p) || !w.waitsForNothing(p, p.seen) || w.mayLackHistory(nil) {
 		return ""
 	}
 	return "has got no QC after the faults had ended"

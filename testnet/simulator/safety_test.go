@@ -62,7 +62,18 @@ func (w *world) mayBeVoid(p *payment) bool {
 		}
 		return touched(a.Sender, frozen) || touched(a.Recipient, frozen) || touched(a.Recipient, refuses) || touched(a.Sender, strayed) ||
 			touched(a.feeRecipient(), frozen) ||
-			a.submitted && w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender)
+			w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender) && (a.submitted || w.hasLostCredit(a))
+	})
+}
+
+// hasLostCredit reports whether a node that keeps the order has accepted something that a payment depends on, and may
+// have dropped it because its sponsor was emptied.
+func (w *world) hasLostCredit(p *payment) bool {
+	reverted := w.chain.lanes[p.Sender][p.Seq].at
+	return w.fifo && slices.ContainsFunc(w.ancestors(p, w.pendingAt(p.seen))[1:], func(a *payment) bool {
+		return slices.ContainsFunc(a.submissions, func(s *submission) bool {
+			return s.accepted && s.host.account != nil && w.chain.periods(addressOf(s.host.account), penniless).touch(s.at, reverted)
+		})
 	})
 }
 

@@ -145,23 +145,20 @@ func (w *world) checkStages() {
 						problem = fmt.Sprintf("%s still reports %s as %s", h.name, w.describe(p), stage)
 					}
 				}
+				if w.mayLackHistory(h) {
+					problem = ""
+				}
 			})
-			if w.mayLackHistory(h) {
-				return ""
-			}
 			return problem
 		})
 	}
 }
 
 // mayLackHistory reports whether the chain's nodes may have pruned blocks that a peer missed, or whose payments reached it
-// only after a validator's fault.
-func (w *world) mayLackHistory(h *host) (lacks bool) {
+// only after a validator's fault. Validators then also refuse the accounts whose last payment they missed. mu must be held.
+func (w *world) mayLackHistory(h *host) bool {
 	delayed := func(other *host) bool {
 		return len(other.impaired) > 0 && (other == h || other.role == p2p.RoleValidator)
 	}
-	w.locked(func() {
-		lacks = w.has(kindPruning) && w.chain.height() > keptReceipts && slices.ContainsFunc(w.order, delayed)
-	})
-	return lacks
+	return w.has(kindPruning) && w.chain.height() > keptReceipts && slices.ContainsFunc(w.order, delayed)
 }
