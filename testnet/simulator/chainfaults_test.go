@@ -23,6 +23,8 @@ const (
 	gwei = 1_000_000_000
 	// blacklist is the id of the issuer's policy, which is the first that is created.
 	blacklist = 2
+	// burnedGas is the gas of one call in a contested block. Four of them leave room for the smallest batches.
+	burnedGas = 7_400_000
 )
 
 func (w *world) mine() {
@@ -148,7 +150,7 @@ func contestedBlocks(w *world, e event, d dice) {
 	})
 	for end := time.Now().Add(e.length); time.Now().Before(end); {
 		for range calls {
-			tx := w.newTransaction(7_400_000, tip, tx76.Call{Input: []byte{0xfe}}) // an invalid instruction uses all gas
+			tx := w.newTransaction(burnedGas, tip, tx76.Call{Input: []byte{0xfe}}) // an invalid instruction uses all gas
 			tx.ValidBefore = chainNow() + w.seconds(1) + 4
 			w.must(w.send(tx, patron))
 		}
