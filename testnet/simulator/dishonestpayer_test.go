@@ -134,7 +134,7 @@ func relay(w *world, e event, d dice) {
 	}
 }
 
-// lastRelayed returns the newest pending payment that one accomplice has made to the other, or nil. mu must be held.
+// lastRelayed returns the newest certified payment that an account can cite, or nil. mu must be held.
 func (w *world) lastRelayed(to common.Address) *payment {
 	for _, p := range slices.Backward(w.payments.all) {
 		if p.Recipient == to && p.isCertifiable() && w.isPending(p) && !p.Payout && p.Asset == w.assetOf(to) {
