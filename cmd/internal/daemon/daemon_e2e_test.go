@@ -57,9 +57,12 @@ func TestEndedEpochIsReported(t *testing.T) {
 	ready := func() error { return c.Get(t.Context(), api.RouteReady, "", nil, new(document.Health)) }
 	require.NoError(t, ready())
 	w.clockOffset.Store(int64(25 * time.Hour))
-	for range 3 { // the first block may already be in progress, and finality is one block behind
-		w.wait(c, "block")
-	}
+	// The epoch ends with a finalized block, which may be any number of blocks behind.
+	require.Eventually(t, func() bool {
+		var self api.Self
+		err := c.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"block"}, "timeout": {"30s"}}, &self)
+		return err == nil && strings.Contains(strings.Join(self.Running.Problems, "\n"), "ended at")
+	}, time.Minute, time.Millisecond)
 	err := c.Get(t.Context(), api.RouteWait, "", url.Values{"for": {"quorum"}, "timeout": {"1ms"}}, new(api.Self))
 	require.ErrorContains(t, err, "ended at")
 	require.ErrorContains(t, err, "no more payments can be certified")
