@@ -18,6 +18,7 @@ type record struct {
 	promise   *Promise // this peer's own, or nil
 
 	certified bool // it has a QC, or a descendant in its generation has one
+	shared    bool // see [Board.Shared]
 	pinned    bool // promised by this peer
 	queued    bool // submitted to this peer's chain node
 	final     bool // a finalized block has used its slot

@@ -151,6 +151,9 @@ func (b *Board) addVote(rec *record, v vote) {
 		b.paths.resolved(rec)
 		b.certify(rec)
 	}
+	if rec.weight == rec.committee.Total() {
+		b.share(rec)
+	}
 }
 
 // AddQC stores a QC with its payment and votes. It returns [ErrKnown] if the payment already has a QC, because no rule

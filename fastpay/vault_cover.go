@@ -111,8 +111,8 @@ func (c *closure) debit(rec *record) bool {
 		}
 	case known && h.outlasts(b, rec.tx) && payer.covered(h):
 	default:
-		c.cover.unread, lane.holdingWanted = true, true
-		b.chain.toQuery[lane] = struct{}{}
+		c.cover.unread = true
+		b.askHolding(lane)
 	}
 	if !env.Payout {
 		payee := c.cover.flow(Lane{ChainID: env.ChainID, Asset: env.Asset, Sender: env.Recipient})
@@ -162,6 +162,12 @@ func (b *Board) MayExit(order []*Tx) bool {
 		rec := b.records[tx.id]
 		return rec.committee.traits.balanceReliable && rec.lane.holding != nil && !rec.lane.holding.outlasts(b, tx)
 	})
+}
+
+// askHolding adds the balance of a lane's account to the [Board.Questions].
+func (b *Board) askHolding(lane *laneRecords) {
+	lane.holdingWanted = true
+	b.chain.toQuery[lane] = struct{}{}
 }
 
 // NoteHolding stores the balance of a lane's account, as read at a finalized block.

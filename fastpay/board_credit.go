@@ -1,0 +1,60 @@
+package fastpay
+
+// NeedsCredit reports whether a pending payment between ordinary accounts may need money that no block has delivered to
+// its payer. Anyone can submit such a payment too early, and it then reverts. A vault skips it instead, so there the
+// result is always false.
+//
+// unread reports that the payer's balance may prove otherwise. It is then among the [Board.Questions].
+func (b *Board) NeedsCredit(id ID) (needs, unread bool) {
+	rec := b.records[id]
+	if rec == nil || rec.committee.traits.slotsReserved {
+		return false, false
+	}
+	cites, whole := b.citesOpenCredit(rec)
+	if whole && !cites {
+		return false, false // validators can have counted only the balance
+	}
+	// A payer that cites a credit may have spent an older balance outside the network.
+	h := rec.lane.holding
+	current := h != nil && h.at.Number >= b.chain.finalized.Number
+	if (current || h != nil && !cites) && b.holdingCovers(rec) {
+		return false, false
+	}
+	if !current {
+		b.askHolding(rec.lane)
+	}
+	return true, !current
+}
+
+// citesOpenCredit reports whether a payment or a stored predecessor cites a payment that is not known to be settled. If
+// none does, whole reports that no predecessor in the payment's generation is missing.
+func (b *Board) citesOpenCredit(rec *record) (cites, whole bool) {
+	for executed := 0; rec != nil && executed <= MaxExecutedBelow; rec = rec.lane.predecessor(rec) {
+		for _, id := range rec.tx.env.Parents {
+			if q := b.records[id]; q == nil || q.use() == nil || !q.use().settled(q.tx) {
+				return true, false
+			}
+		}
+		if rec.tx.env.Seq == 0 || opensGeneration(rec.tx) {
+			return false, true
+		}
+		if rec.slotUsed() {
+			executed++
+		}
+	}
+	return false, false
+}
+
+// holdingCovers reports whether the holding of a payment's lane pays for the payment and its predecessors.
+func (b *Board) holdingCovers(rec *record) bool {
+	var payer flow
+	h, c := rec.lane.holding, closure{board: b, done: make(map[ID]bool)}
+	for ; rec != nil; rec = rec.lane.predecessor(rec) {
+		payer.out.Add(&payer.out, new(rec.tx.env.Debit()))
+		c.countArrived(&payer, rec)
+		if rec.tx.env.Seq == h.Nonce {
+			return payer.covered(h)
+		}
+	}
+	return false
+}
