@@ -22,6 +22,8 @@ export interface Certified extends Deadline {
   validBefore: bigint;
   /** The names of the validators whose votes are in the QC. */
   signers: string[];
+  /** Whether they are the whole committee. Otherwise a dishonest one may have withheld its vote from the honest ones. */
+  unanimous: boolean;
 }
 
 /** @internal */
@@ -29,6 +31,7 @@ export function certifiedBy(qc: QC, committees: Committees, assets: readonly { a
   const { sender, recipient, asset, amount, fee = 0n, note, validBefore } = qc.tx.envelope;
   return {
     txId: qc.tx.id, payer: sender, payee: recipient, asset, symbol: assets.find((a) => a.address === asset)?.symbol ?? null,
-    amount, fee, note, validBefore, signers: qc.certificates.map(({ signer }) => committees.memberName(qc.committee, signer)), ...deadlineOf(qc, committees),
+    amount, fee, note, validBefore, signers: qc.certificates.map(({ signer }) => committees.memberName(qc.committee, signer)),
+    unanimous: qc.weight === qc.committee.total, ...deadlineOf(qc, committees),
   };
 }

@@ -29,15 +29,16 @@ export interface Terms {
  * A condition of a safe answer that the check cannot prove:
  *
  * - validators: honest validators stay online and settle the payment. These packages cannot settle it.
- * - aggregator: the aggregator tells the truth about the chain and about the payment's closure.
+ * - aggregator: the aggregator tells the truth about the chain and about the payment's closure, and passes its QC on.
  * - committee: no committee change is missing from the network file, or withheld by the aggregator.
+ * - shared: an honest validator has the QC, or will receive it.
  */
-export type Assumption = 'validators' | 'aggregator' | 'committee';
+export type Assumption = 'validators' | 'aggregator' | 'committee' | 'shared';
 
-/** The reason why a valid QC is not enough. The last four can end with a block that includes the payment. */
+/** The reason why a valid QC is not enough. The last five can end with a block that includes the payment. */
 export type Obstacle =
   | 'WRONG_PAYEE' | 'OWN_PAYMENT' | 'WRONG_ASSET' | 'AMOUNT_TOO_LOW' | 'WRONG_NOTE' | 'PAYMENT_FAILED'
-  | 'NOT_INCLUDED' | 'CLOSURE_UNKNOWN' | 'CLOSURE_FAILED' | 'DEADLINE_TOO_CLOSE';
+  | 'NOT_INCLUDED' | 'CLOSURE_UNKNOWN' | 'CLOSURE_FAILED' | 'DEADLINE_TOO_CLOSE' | 'NOT_SHARED';
 
 /** The answer to "is it safe to deliver?". If pending is true, a later call that asks an aggregator may find it safe. */
 export type Delivery<P extends Certified = Certified> = { safe: true; payment: P; assumes: Assumption[] } | Unsafe;
@@ -69,6 +70,9 @@ export interface Report {
   unfunded?: boolean;
 }
 
+/** The report if no aggregator is asked. */
+const NO_REPORT: Report = { stage: null };
+
 /** Returns a token by its symbol or address, or the first one if name is undefined. @internal */
 export function findAsset<A extends Rules['assets'][number]>(assets: readonly A[], name: string | undefined): A {
   const found = assets.find((a) => name === undefined || a.symbol === name || a.address === String(name).toLowerCase());
@@ -97,8 +101,8 @@ export function mismatch(payment: Certified, want: Expected): Unsafe | undefined
 }
 
 /** Decides on an expected payment. @internal */
-export function decide<P extends Certified>(certified: P, outstanding: bigint, rules: Rules, report: Report): Delivery<P> {
-  const { executed, over } = factsOf(report.stage);
+export function decide<P extends Certified>(certified: P, outstanding: bigint, rules: Rules, report: Report = NO_REPORT): Delivery<P> {
+  const { certified: held, executed, over } = factsOf(report.stage);
   if (executed) return { safe: true, payment: certified, assumes: ['aggregator'] };
   if (over) return refuse('PAYMENT_FAILED', `the aggregator reports that it is ${report.stage}`);
   if (rules.vault === null) return wait('NOT_INCLUDED', 'the money is in an ordinary account, from which the payer can move it until a block includes the payment');
@@ -107,8 +111,10 @@ export function decide<P extends Certified>(certified: P, outstanding: bigint, r
   const payment = report.deadline !== undefined && report.deadline < certified.deadline ? { ...certified, deadline: report.deadline } : certified;
   const late = lacksTime(payment, outstanding, rules);
   if (late) return late;
+  if (!payment.unanimous && !held && report !== NO_REPORT) return wait('NOT_SHARED', 'the aggregator does not have its QC, so the honest validators may lack it too');
   const assumes: Assumption[] = ['validators'];
-  if (!payment.deadlineComplete) assumes.push('aggregator');
+  if (!payment.deadlineComplete || (!payment.unanimous && held)) assumes.push('aggregator');
+  if (!payment.unanimous && !held) assumes.push('shared');
   if (payment.unknown.includes('committee_change')) assumes.push('committee');
   return { safe: true, payment, assumes };
 }
@@ -128,7 +134,7 @@ export function decideOffline(verdict: Verdict, terms: Terms, rules: Rules): Del
   const want = expectedBy(terms, rules);
   if (!verdict.valid) return refuse(verdict.code, verdict.reason);
   const { valid: _, ...payment } = verdict;
-  return mismatch(payment, want) ?? decide(payment, want.outstanding, rules, { stage: null });
+  return mismatch(payment, want) ?? decide(payment, want.outstanding, rules);
 }
 
 /** Returns a final refusal. @internal */

@@ -81,6 +81,16 @@ test('an aggregator supplies the stage and the closure', async (t) => {
   assert.equal(await ask({}), 'CLOSURE_UNKNOWN, pending');
 });
 
+test('a QC without all votes is safe once the aggregator has it', async (t) => {
+  const fake = await FakeAggregator.start(t, VAULT, undefined, 4);
+  const tx = fake.world.tx('alice');
+  const qc = fake.certify(tx);
+  assert.equal(summary(await safeToDeliver(qc, fake.world.file, terms)), 'safe: validators,shared,committee');
+  assert.equal(summary(await fake.aggregator.safeToDeliver(qc, terms)), 'safe: validators,aggregator,committee');
+  fake.claim(tx.id, { stage: 'ACCEPTED' });
+  assert.equal(summary(await fake.aggregator.safeToDeliver(qc, terms)), 'NOT_SHARED, pending');
+});
+
 test('in ordinary accounts a payment waits for its block', async (t) => {
   const fake = await FakeAggregator.start(t, null);
   const tx = fake.world.tx('alice');

@@ -51,9 +51,9 @@ export class FakeAggregator {
   }
 
   /** Replaces fetch and Date for a test. */
-  static async start(t: TestContext, vault: Hex | null = VAULT, fees?: Fees): Promise<FakeAggregator> {
+  static async start(t: TestContext, vault: Hex | null = VAULT, fees?: Fees, validators: number = 2): Promise<FakeAggregator> {
     t.mock.timers.enable({ apis: ['Date'], now: START });
-    const fake = new FakeAggregator(new World(2, vault, fees));
+    const fake = new FakeAggregator(new World(validators, vault, fees));
     t.mock.method(globalThis, 'fetch', async (input: string | Request, init?: RequestInit) => {
       const request = new Request(input, init);
       request.signal.throwIfAborted();
