@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -108,12 +107,12 @@ func newSettler(c *Client) (s *settler, err error) {
 // feeToken returns the token in which the wallet pays the chain's fees. Network must be set.
 func (s *SelfSettlement) feeToken() common.Address { return common.Address(s.Network.Fees.FeeToken) }
 
-// pace returns how fast the chain executes payments, or zero if that is unknown.
-func (s *SelfSettlement) pace() acceptance.Chain {
+// blockTime returns the chain's block time, or zero if it is unknown.
+func (s *SelfSettlement) blockTime() time.Duration {
 	if s.Network == nil {
-		return acceptance.Chain{}
+		return 0
 	}
-	return acceptance.Chain{BlockTime: time.Duration(s.Network.Chain.BlockTimeSeconds) * time.Second, FIFO: s.Network.Chain.FIFO}
+	return time.Duration(s.Network.Chain.BlockTimeSeconds) * time.Second
 }
 
 // run works until ctx ends or the store fails.

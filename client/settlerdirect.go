@@ -27,14 +27,10 @@ type directPayer struct {
 }
 
 func (p *directPayer) settle(ctx context.Context, lanes []lateLane) (failure error) {
-	trim := (*fastpay.Board).ByNonce
-	if p.c.cfg.SelfSettlement.Network.Chain.FIFO {
-		trim = nil
-	}
 	var latest fastpay.Block
 	p.c.replica.Read(func(b *fastpay.Board) { latest = b.Latest() })
 	sent := make(map[fastpay.ID]uint64)
-	for _, closure := range p.c.closuresOf(lanes, trim) {
+	for _, closure := range p.c.closuresOf(lanes, p.sendable) {
 		for _, tx := range closure {
 			at, pending := sent[tx.ID()]
 			if !pending {
@@ -52,6 +48,22 @@ func (p *directPayer) settle(ctx context.Context, lanes []lateLane) (failure err
 	}
 	p.sent = sent
 	return failure
+}
+
+// sendable returns the part of a closure that can be submitted now. An accepted payment needs no credit, unless a block
+// was replaced, so it does not wait for the ones that it cites.
+func (p *directPayer) sendable(b *fastpay.Board, closure []*fastpay.Tx) []*fastpay.Tx {
+	if len(closure) == 0 {
+		return nil
+	}
+	last := closure[len(closure)-1]
+	if needs, _ := b.NeedsCredit(last.ID()); !needs {
+		return slices.DeleteFunc(closure, func(tx *fastpay.Tx) bool { return tx.LaneID() != last.LaneID() })
+	}
+	if p.c.cfg.SelfSettlement.Network.Chain.FIFO {
+		return closure
+	}
+	return b.ByNonce(closure)
 }
 
 // send signs a payment's transaction as its sponsor and submits it.

@@ -33,22 +33,28 @@ func (s *settler) push(ctx context.Context, lanes []lateLane) {
 		messages := splitSubmits(payments)
 		for _, m := range s.c.node.Members(committee) {
 			if m.Peer != "" {
-				wg.Go(func() { s.submit(ctx, m, messages) })
+				wg.Go(func() {
+					for _, items := range messages {
+						if s.c.submitQCs(ctx, m, items) == nil { // a validator that refuses a payment still stores its QC
+							return
+						}
+					}
+				})
 			}
 		}
 	}
 	wg.Wait()
 }
 
-// submit sends messages to one validator. It ignores refusals, because a validator stores the QCs in any case.
-func (s *settler) submit(ctx context.Context, to p2p.MemberInfo, messages [][]fastpay.Payment) {
-	for _, items := range messages {
-		if _, err := s.c.node.Submit(ctx, to.Peer, items); err != nil {
-			logger.Debugw("sending QCs to a validator failed", "validator", to.Name, "error", err)
-			return
-		}
-		s.c.metrics.qcsPushed.Add(float64(len(items)))
+// submitQCs sends one request with certified payments to a validator. It returns nil if the request fails.
+func (c *Client) submitQCs(ctx context.Context, to p2p.MemberInfo, items []fastpay.Payment) []p2p.SubmitResult {
+	results, err := c.node.Submit(ctx, to.Peer, items)
+	if err != nil {
+		logger.Debugw("sending QCs to a validator failed", "validator", to.Name, "error", err)
+		return nil
 	}
+	c.metrics.qcsPushed.Add(float64(len(items)))
+	return results
 }
 
 // splitSubmits divides items into requests that keep the limits of the submit protocol.

@@ -93,19 +93,26 @@ func TestUnknownParentHoldsUpNoSettlement(t *testing.T) {
 // forgeQC signs a QC with the keys of all members of a committee, bypassing their validators.
 func (v *virtual) forgeQC(t *testing.T, ctx context.Context, c *fastpay.Committee, tx *fastpay.Tx, signers ...string) *fastpay.QC {
 	t.Helper()
-	root, err := c.BatchRoot([]fastpay.ID{tx.ID()})
-	require.NoError(t, err)
 	certificates := make([]*fastpay.Certificate, len(signers))
 	for _, name := range signers {
-		key := v.signers[name].Key()
-		index, _ := c.Index(key[:])
-		signature, err := v.signers[name].(validator.VaultSigner).SignVaultVotes(ctx, c, 1, root) // signs for both kinds of committee
-		require.NoError(t, err)
-		votes, err := fastpay.NewBatch(c, index, []fastpay.ID{tx.ID()}, signature)
-		require.NoError(t, err)
-		certificates[index] = votes.Certificate(0)
+		vote := v.forgeVote(t, ctx, c, tx, name)
+		certificates[vote.Signer()] = vote
 	}
 	return fastpay.NewQC(c, tx, certificates)
+}
+
+// forgeVote signs a vote with a member's key, bypassing its validator.
+func (v *virtual) forgeVote(t *testing.T, ctx context.Context, c *fastpay.Committee, tx *fastpay.Tx, name string) *fastpay.Certificate {
+	t.Helper()
+	root, err := c.BatchRoot([]fastpay.ID{tx.ID()})
+	require.NoError(t, err)
+	key := v.signers[name].Key()
+	index, _ := c.Index(key[:])
+	signature, err := v.signers[name].(validator.VaultSigner).SignVaultVotes(ctx, c, 1, root) // signs for both kinds of committee
+	require.NoError(t, err)
+	votes, err := fastpay.NewBatch(c, index, []fastpay.ID{tx.ID()}, signature)
+	require.NoError(t, err)
+	return votes.Certificate(0)
 }
 
 // Nora has replaced Dave. His old key then votes for a payment that names his committee and is valid for an hour, which the

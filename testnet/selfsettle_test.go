@@ -91,16 +91,21 @@ func forKinds(t *testing.T, kinds map[string]func(*testnet.Config), run func(t *
 	}
 }
 
-// Bob pays Carol with Alice's money. Then all validators and both payers vanish, and Carol's machine loses power too.
+// Bob pays Carol with Alice's money, or in ordinary accounts with his own after an earlier payment. Then all validators
+// and both payers vanish, and Carol's machine loses power too.
 func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 	forKinds(t, allKinds, func(t *testing.T, ctx context.Context, kind func(*testnet.Config)) {
 		s := startShops(t, ctx, kind, nil)
 		defer s.close(t)
 		s.giveFeeToken(t, ctx, "carol")
 		s.accepts.Store(false)
-		first := pay(t, ctx, s.Peer("alice"), s.Peer("bob"), 10)
+		from, to, earlier, amount := s.Peer("alice"), s.Peer("bob"), uint64(10), uint64(12)
+		if s.File().Chain.Lane != netfile.VaultLane {
+			from, to, earlier, amount = to, from, 1, 3
+		}
+		first := pay(t, ctx, from, to, earlier)
 		waitStage(t, ctx, s.Peer("bob"), first, fastpay.StageCertified)
-		second := pay(t, ctx, s.Peer("bob"), s.Peer("carol"), 12)
+		second := pay(t, ctx, s.Peer("bob"), s.Peer("carol"), amount)
 		require.True(t, acceptsWithin(t, s.Peer("carol"), second, 4*time.Second))
 		disk := s.crash(t, "carol")
 		for _, name := range []string{"dave", "edgar", "alice", "bob"} {
@@ -110,9 +115,7 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 
 		carol := s.Peer("carol")
 		waitStage(t, ctx, carol, second, fastpay.StageFinalized)
-		if s.File().Chain.Lane != netfile.VaultLane && !s.File().Chain.FIFO {
-			require.Less(t, outcome(t, carol, first), outcome(t, carol, second), "a payment waits for the receipt of its parent")
-		}
+		require.LessOrEqual(t, outcome(t, carol, first), outcome(t, carol, second))
 		waitBlocks(t, ctx, carol, 4)
 		require.EqualValues(t, 2, metric(t, carol, metricSelfSettled, nil))
 		require.Positive(t, metric(t, carol, metricSelfFees, nil))
@@ -266,10 +269,7 @@ func TestPayeeWaitsForItsOwnPaymentInAClosure(t *testing.T) {
 		own := pay(t, ctx, bob, alice, 4)
 		waitStage(t, ctx, alice, own, fastpay.StageCertified)
 		id := pay(t, ctx, alice, bob, 18)
-		require.False(t, acceptsWithin(t, bob, id, 4*time.Second))
-		order, _, err := bob.Client.Orders().Show(id)
-		require.NoError(t, err)
-		require.Contains(t, order.Decision.Reason, "depends on a pending payment of this wallet")
+		requireWaits(t, bob, id, "its payer has yet to receive the money")
 		waitStage(t, ctx, bob, own, fastpay.StageFinalized) // Alice settles it
 		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 	})

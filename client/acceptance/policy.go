@@ -51,32 +51,27 @@ type Payment struct {
 	Unfunded bool
 	// MayExit reports that a payer in the closure may have left the vault with the balance that the payee has read.
 	MayExit bool
-	// Unread reports that the lane of the payment or of an ancestor has not been read from the payee's chain node yet.
+	// Unread reports that a lane or balance that the payment depends on has not been read from the payee's chain node yet.
 	Unread bool
-	// OwnParent reports that an ancestor is a payment between ordinary accounts from the account that pays the payee's
-	// chain fees. The payee could not settle it alone, because no account can sponsor itself.
-	OwnParent bool
+	// NeedsCredit reports that the payer's ordinary account does not cover the payment until a pending credit executes:
+	// see [fastpay.Board.NeedsCredit].
+	NeedsCredit bool
+	// Unshared reports that the honest validators may lack the QC: see [fastpay.Board.Shared].
+	Unshared bool
+	// InSubBlock reports that the network has sub-block lanes, in which only one validator can settle the payment.
+	InSubBlock bool
 	// Unsettleable reports that neither a validator nor the payee can pay the chain's fees for the payment and its
 	// ancestors.
 	Unsettleable bool
 	// Margin is the time until the payment's deadline: see [fastpay.Board.Deadline].
 	Margin time.Duration
-
-	// Levels is the longest chain of credits in the closure. Each takes a block, unless the chain or a vault keeps
-	// their order.
-	Levels int
-	Chain  Chain
+	// BlockTime is the time between two blocks of the chain.
+	BlockTime time.Duration
 
 	// InVault reports that the money is in a vault, and Payout that the payment withdraws it.
 	InVault, Payout bool
 	// MinSettle is the time that the network allows for settling a payment. It matters only in a vault.
 	MinSettle time.Duration
-}
-
-// Chain describes how fast a chain executes payments.
-type Chain struct {
-	BlockTime time.Duration
-	FIFO      bool // it executes transactions in order of submission
 }
 
 // Outstanding is the amount of an asset that was accepted at CERTIFIED and is not in a block yet, in token units.
@@ -179,6 +174,9 @@ func reached(stage, want fastpay.Stage) bool { return stage.Rank() >= want.Rank(
 
 // risk returns a reason why the chain may not execute a certified payment, or "".
 func (pay Payment) risk() string {
+	if pay.InSubBlock {
+		return "with sub-block lanes only one validator can settle it"
+	}
 	if !pay.Complete {
 		return "it depends on a payment that is unknown or not certified"
 	}
@@ -191,23 +189,22 @@ func (pay Payment) risk() string {
 	if pay.MayExit {
 		return "a payer may have left the vault with the money for it"
 	}
-	if pay.OwnParent {
-		return "it depends on a pending payment of this wallet, which the wallet cannot settle alone"
+	if pay.NeedsCredit {
+		return "its payer has yet to receive the money for it, and anyone can make it fail by submitting it earlier"
 	}
 	if pay.Unsettleable {
 		return "no validator can pay the chain's fees, and this wallet cannot settle it alone"
+	}
+	if pay.Unshared {
+		return "too few validators have confirmed that they have its QC"
 	}
 	return ""
 }
 
 // leastMargin returns the time that the payee needs to settle a payment alone. It leaves the first third of that time to
-// the validators. It then notices the delay at the next block, and needs one more for each level and for the payment.
+// the validators. It then notices the delay at the next block, and needs one more for the payment.
 func (pay Payment) leastMargin() time.Duration {
-	blocks := 2
-	if !pay.Chain.FIFO && !pay.InVault {
-		blocks += pay.Levels
-	}
-	return max(LeastMargin, (time.Duration(blocks)*pay.Chain.BlockTime+poolMargin)*3/2)
+	return max(LeastMargin, (2*pay.BlockTime+poolMargin)*3/2)
 }
 
 // poolMargin is the time before its expiry from which a node refuses a transaction.

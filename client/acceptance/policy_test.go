@@ -213,25 +213,13 @@ func TestValidate(t *testing.T) {
 }
 
 // A payment is accepted at CERTIFIED only if enough blocks remain for the payee to settle it alone.
-func TestMarginGrowsWithBlockTimeAndLevels(t *testing.T) {
-	slow := acceptance.Chain{BlockTime: 5 * time.Second}
-	for name, c := range map[string]struct {
-		chain   acceptance.Chain
-		levels  int
-		inVault bool
-		least   time.Duration
-	}{
-		"fast blocks":            {chain: acceptance.Chain{BlockTime: time.Second}, least: acceptance.LeastMargin},
-		"slow blocks":            {chain: slow, least: 19_500 * time.Millisecond},
-		"four levels of credits": {chain: slow, levels: 4, least: 49_500 * time.Millisecond},
-		"a chain with order":     {chain: acceptance.Chain{BlockTime: slow.BlockTime, FIFO: true}, levels: 4, least: 19_500 * time.Millisecond},
-		"a vault":                {chain: slow, levels: 4, inVault: true, least: 19_500 * time.Millisecond},
-	} {
-		for _, margin := range []time.Duration{c.least - 1, c.least} {
+func TestMarginGrowsWithBlockTime(t *testing.T) {
+	for blockTime, least := range map[time.Duration]time.Duration{time.Second: acceptance.LeastMargin, 5 * time.Second: 19_500 * time.Millisecond} {
+		for _, margin := range []time.Duration{least - 1, least} {
 			pay := certified(1)
-			pay.Chain, pay.Levels, pay.InVault, pay.Margin = c.chain, c.levels, c.inVault, margin
+			pay.BlockTime, pay.Margin = blockTime, margin
 			d := acceptance.Policy{{At: fastpay.StageCertified}}.Decide(pay, acceptance.Outstanding{})
-			require.Equal(t, margin == c.least, d.Accepted, "%s: %s", name, d.Reason)
+			require.Equal(t, margin == least, d.Accepted, "%s: %s", blockTime, d.Reason)
 		}
 	}
 }

@@ -102,6 +102,9 @@ func (t *batch) consider(f paymentState) error {
 			delete(b.outOfOrder, f.id)
 		} else {
 			t.queryNode = t.queryNode || d.Unread && !w.decision.Unread
+			if d.Limited && f.payment.Unshared && b.cfg.Share != nil {
+				b.cfg.Share(f.id)
+			}
 			w.decision = d
 			b.waiting[f.id] = w
 		}

@@ -26,9 +26,9 @@ type Config struct {
 	Policy  acceptance.Policy
 	Replica Replica
 	Store   Store
-	// Chain determines how long before its deadline a payment can still be accepted. If it is zero, that is
+	// BlockTime determines how long before its deadline a payment can still be accepted. If it is zero, that is
 	// [acceptance.LeastMargin].
-	Chain acceptance.Chain
+	BlockTime time.Duration
 	// Requests finds the payment request that a payment is for. It may be nil.
 	Requests Requests
 	// Notes provides the note texts that payers send. If nil, only their hashes are known.
@@ -47,6 +47,9 @@ type Config struct {
 	// Capacity returns the number of pending payments whose chain fees can be paid: [math.MaxInt] unless no
 	// validator can pay, and then the number that the payee can pay for. Further payments wait for a block. It may be nil.
 	Capacity func() int
+	// Share is called for a payment that waits while the honest validators may lack its QC. It must not block, and should
+	// send the QC to them and call [fastpay.Board.NoteShared]. If it is nil, the payment waits for all votes or a block.
+	Share func(id fastpay.ID)
 	// Keep is the number of orders whose details are kept, or 0 for all. The oldest closed and delivered orders are
 	// pruned first. Their tx ids are kept forever, so that no order is delivered again.
 	Keep int
@@ -90,9 +93,8 @@ type Requests interface {
 type Book struct {
 	cfg       Config
 	metrics   *metrics
-	inVault   bool           // the network's money is in a vault
-	certified bool           // the policy can accept a payment before a block includes it
-	sponsor   common.Address // the account that pays the chain fees of self-settlement as a sponsor; zero in a vault
+	inVault   bool // the network's money is in a vault
+	certified bool // the policy can accept a payment before a block includes it
 	fetcher   Fetcher
 	saver     Saver
 	queued    wake.Signal // there are new messages
@@ -179,11 +181,7 @@ func Open(cfg Config) (*Book, error) {
 		retryNow: make(map[queueKey]bool), failures: make(map[messageKey]deliveryFailure), outOfOrder: make(map[fastpay.ID]time.Time),
 	}
 	b.resolveCapabilities()
-	cfg.Replica.Read(func(board *fastpay.Board) {
-		if b.inVault = board.Rules().LaneKind() == fastpay.VaultLane; !b.inVault {
-			b.sponsor = cfg.Account
-		}
-	})
+	cfg.Replica.Read(func(board *fastpay.Board) { b.inVault = board.Rules().LaneKind() == fastpay.VaultLane })
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
 	if err := errors.Join(b.load(), b.loadIndexed(), b.loadMaxLag(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)

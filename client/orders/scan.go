@@ -199,7 +199,7 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	f := paymentState{
 		id: tx.ID(), payee: env.Recipient, tx: tx, final: board.Final(tx.ID()), height: latest.Number, time: latest.Time,
 		payment: acceptance.Payment{
-			Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID()), Chain: b.cfg.Chain,
+			Asset: env.Asset, Amount: env.Amount, Stage: board.Stage(tx.ID()), BlockTime: b.cfg.BlockTime,
 			InVault: b.inVault, Payout: env.Payout, MinSettle: time.Duration(board.Rules().MinSettle()) * time.Second,
 		},
 	}
@@ -224,7 +224,6 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 		return f
 	}
 	f.closure = len(order)
-	f.payment.OwnParent = slices.ContainsFunc(order, func(tx *fastpay.Tx) bool { return tx.Sender() == b.sponsor })
 	// A halted node reports an old time, and the local clock may be wrong, so use the smaller margin.
 	f.payment.Margin -= max(0, b.cfg.Now().Sub(time.Unix(int64(latest.Time), 0)))
 	return f

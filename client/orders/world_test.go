@@ -37,6 +37,9 @@ var (
 // genesis is the time of block 0, in seconds. A synctest bubble starts at that time.
 const genesis = 946_684_800
 
+// payerBalance is the balance that the chain reports for every payer.
+const payerBalance = 1_000
+
 // world is a committee of one, a chain that the test advances, and a shop that can crash.
 type world struct {
 	t         *testing.T
@@ -213,6 +216,9 @@ func (n *node) answer(b *fastpay.Board) {
 		used := n.w.chain[laneOf(tx76.Outcome{Sender: q.Lane.Sender, NonceKey: q.NonceKey})]
 		for _, k := range b.NoteNonce(q.Lane, uint64(len(used)), b.Finalized()) {
 			b.NoteOutcome(used[k])
+		}
+		if q.Balance {
+			b.NoteHolding(q.Lane, tx76.Holding{Nonce: uint64(len(used)), Balance: *uint256.NewInt(payerBalance)}, b.Finalized())
 		}
 	}
 }

@@ -35,7 +35,8 @@ type HoldingsReader interface {
 }
 
 // BalanceReader is the capability of a [LaneReader] to read ordinary accounts, in a network without a vault. Without it, a
-// payment that cites an unknown payment has an incomplete closure until that payment arrives.
+// payment that cites an unknown payment has an incomplete closure until that payment arrives, and a payee that lacks the
+// payer's earlier payments waits for the block.
 type BalanceReader interface {
 	// BalanceAt returns an account's balance of a token at a block.
 	BalanceAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (uint256.Int, error)

@@ -32,6 +32,7 @@ type settlement struct {
 	reliance
 	certified set
 	ledger    ledger
+	reverts   bool // others also submit payments that revert, which only an accepted payment must survive
 }
 
 // payeePolicies are the policies that accept the most: that of an unconfigured wallet, and a rule without limits.
@@ -41,20 +42,17 @@ var payeePolicies = []acceptance.Policy{nil, {{At: fastpay.StageCertified}}}
 // check includes payments that were certified only after the acceptance.
 func (s *search) checkSettlement(st *state, now situation) {
 	head := &s.chain.values[now.block]
-	if now.certified == 0 || head.tainted != [payers]bool{} {
-		return // I11 excepts outflows and reverts
+	if now.certified == 0 || head.strayed {
+		return // I11 excepts outflows
 	}
 	for _, read := range st.chain[:st.length] {
 		if !s.checked.payees.first(laggingPayee{now, read}) {
 			continue
 		}
-		if read == now.block {
+		if read == now.block && head.tainted == [payers]bool{} { // after a revert, only accepted payments must settle
 			s.checkValidators(now.certified, now.signed, head.ledger)
 		}
-		// In ordinary accounts, I11 excepts a payee that cannot know the credits of a prematurely executed payment.
-		if at := &s.chain.values[read]; s.vault || at.premature == 0 {
-			s.checkPayees(now, at.ledger, head.ledger)
-		}
+		s.checkPayees(now, s.chain.values[read].ledger, head.ledger)
 	}
 }
 
@@ -69,7 +67,7 @@ func (s *search) checkPayees(now situation, at, head ledger) {
 			for _, h := range [...]history{started, followed, awaitsFinality} {
 				o := observer{evidence: evidence{qcs: qcs, txs: txs}, ledger: at, history: h}
 				for _, r := range s.acceptedBy(o) {
-					if failure := s.failure(settlement{r, now.certified, head}); failure != "" {
+					if failure := s.failure(settlement{r, now.certified, head, true}); failure != "" {
 						s.violate("I11: a payee with %s, which %s at tick %d, accepts %s", s.describe(o.evidence), h, at.tick, failure)
 					}
 				}
@@ -123,6 +121,7 @@ func (f *follower) facts(tx *fastpay.Tx) (facts acceptance.Payment, closure []*f
 		return facts, nil
 	}
 	closure, _ = facts.ReadClosure(b, tx.ID(), maxPayments) // facts.Complete has the other result
+	facts.Unshared = false                                  // checkValidators covers validators that have only this QC
 	return facts, closure
 }
 
@@ -187,14 +186,14 @@ func (s *search) validatorFailure(o observer, certified set, i int) string {
 	if r.deadline <= o.ledger.tick {
 		return fmt.Sprintf("gives up %s, which is live, at tick %d", p.name, r.deadline)
 	}
-	if failure := s.failure(settlement{r, certified, o.ledger}); failure != "" {
+	if failure := s.failure(settlement{r, certified, o.ledger, false}); failure != "" {
 		return "submits " + failure
 	}
 	return ""
 }
 
 // failure describes a way in which a closure fails to settle its payment before the deadline, or returns "". Others may
-// first settle any certified payments in any order or exit, and the closure may be delayed until the last tick.
+// first submit any certified payments in any order or exit, and the closure may be delayed until the last tick.
 func (s *search) failure(k settlement) string {
 	if k.ledger.tick >= k.deadline || k.ledger.settled.has(k.payment) {
 		return ""
@@ -217,7 +216,7 @@ func (s *search) findFailure(k settlement) string {
 		return fmt.Sprintf("%s with the deadline %d, but the closure %s does not settle it at tick %d",
 			s.payments[k.payment].name, k.deadline, s.list(order), k.ledger.tick)
 	}
-	after := func(l ledger) string { return s.failure(settlement{k.reliance, k.certified, l}) }
+	after := func(l ledger) string { return s.failure(settlement{k.reliance, k.certified, l, k.reverts}) }
 	if delayed := k.ledger; delayed.tick < k.deadline-1 {
 		delayed.tick = k.deadline - 1
 		if failure := after(delayed); failure != "" {
@@ -232,7 +231,7 @@ func (s *search) findFailure(k settlement) string {
 		}
 	}
 	for i := range k.certified.all() {
-		if l, settled := s.settle(k.ledger, i); settled {
+		if l := k.ledger; s.execute(&l, i) && (k.reverts || l.settled.has(i)) {
 			if failure := after(l); failure != "" {
 				return failure + ", once somebody has submitted " + s.payments[i].name
 			}

@@ -29,6 +29,7 @@ type block struct {
 	ledger
 	blocks, premature, outflows uint8        // see [universe]
 	tainted                     [payers]bool // an outflow, an uncertified payment or a revert has affected the account
+	strayed                     bool         // an account has spent money outside the network, by an outflow or an uncertified payment
 }
 
 // trim drops the blocks that no peer reads any more.

@@ -86,7 +86,7 @@ func (s *search) chainSteps(now situation, mine func(step, block)) {
 		for _, a := range s.outflowsBy {
 			b := head
 			b.outflows++
-			b.tainted[a] = true
+			b.tainted[a], b.strayed = true, true
 			taken := b
 			taken.takeSlot(a, slotUse{})
 			mine(step{kind: slotTaken, account: a}, taken)
@@ -113,8 +113,8 @@ func (s *search) submit(now situation, b block, i int, mine func(step, block)) {
 			return
 		}
 	}
-	if !b.settled.has(i) || !now.certified.has(i) && !p.byWallet {
-		b.tainted[p.from] = true
+	if strays := !now.certified.has(i) && !p.byWallet; strays || !b.settled.has(i) {
+		b.tainted[p.from], b.strayed = true, b.strayed || strays
 	}
 	mine(next, b)
 }

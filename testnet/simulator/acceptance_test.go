@@ -54,6 +54,12 @@ func (w *world) risk(h *host, p *payment, at time.Time) string {
 	switch {
 	case p.ValidBefore > p.epoch.end:
 		return "it outlives its epoch"
+	case w.inSubBlocks():
+		return "only its home validator can settle it"
+	case !w.inVault() && !w.isExcepted(p) && w.isPending(p) && w.balance(p.Sender) < w.pendingDebits(p):
+		return "its payer's balance does not cover it"
+	case !p.forged && !w.isShared(p):
+		return "the honest validators cannot assemble its QC"
 	case limited && w.outstanding(h, p)+p.Amount.Uint64() > limitedTotal:
 		return "it exceeds the limit"
 	case limited && p.Seq > w.chain.nonce(p.Sender):
@@ -64,15 +70,32 @@ func (w *world) risk(h *host, p *payment, at time.Time) string {
 		return "neither the validators nor the wallet can pay the chain's fees"
 	}
 	for _, id := range append([]fastpay.ID{p.Prev}, p.Parents...) {
-		switch q := w.payments.byID[id]; {
-		case q == nil:
-		case isBefore(q.ended[h], just) && q.ended[h].After(h.boot().from) && !w.isPending(q) && w.chain.executed[id] == nil:
+		q := w.payments.byID[id]
+		if q != nil && isBefore(q.ended[h], just) && q.ended[h].After(h.boot().from) && !w.isPending(q) && w.chain.executed[id] == nil {
 			return short(id) + " has failed"
-		case !w.inVault() && q.Sender == h.wallet.address && q.epoch == p.epoch && w.isPending(q) && isBefore(q.proved[h], at) && w.lastChance(q, at).After(at):
-			return "it depends on the wallet's own payment " + short(id)
 		}
 	}
 	return ""
+}
+
+// pendingDebits returns the sum of the debits of a payment and of its pending predecessors.
+func (w *world) pendingDebits(p *payment) int64 {
+	sum := p.debit()
+	for _, q := range w.predecessors(p) {
+		sum += q.debit()
+	}
+	return sum
+}
+
+// isShared reports whether a payment or a successor has a quorum of honest votes, or a QC at an honest validator. A
+// validator counts as honest for the time before it has turned.
+func (w *world) isShared(p *payment) bool {
+	return slices.ContainsFunc(w.payments.bySender[p.Sender], func(q *payment) bool {
+		members := q.epoch.members
+		return (q == p || slices.Contains(w.predecessors(q), p)) &&
+			(isQuorum(q.epoch.committee, func(i int) bool { return q.votes[i] != nil && !members[i].dishonest }) ||
+				slices.ContainsFunc(members, func(v *host) bool { return !q.proved[v].IsZero() }))
+	})
 }
 
 // outstanding returns the amount that a wallet had accepted before a payment, and that the chain can still execute.

@@ -53,17 +53,22 @@ func (w *world) checkCertified(p *payment) {
 	}
 }
 
-// mayBeVoid reports whether one of the exceptions to I11 concerns a payment or any payment that it builds on.
-func (w *world) mayBeVoid(p *payment) bool {
+// isExcepted reports whether one of the exceptions to I11 concerns a payment or any payment that it builds on.
+func (w *world) isExcepted(p *payment) bool {
 	touched := func(account common.Address, name string) bool { return len(*w.chain.periods(account, name)) > 0 }
 	return slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true }), func(a *payment) bool {
-		if w.inVault() {
-			return touched(a.Sender, frozen)
-		}
-		return touched(a.Sender, frozen) || touched(a.Recipient, frozen) || touched(a.Recipient, refuses) || touched(a.Sender, strayed) ||
-			touched(a.feeRecipient(), frozen) ||
-			w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender) && (a.submitted || w.hasLostCredit(a))
+		return touched(a.Sender, frozen) || !w.inVault() &&
+			(touched(a.Recipient, frozen) || touched(a.Recipient, refuses) || touched(a.Sender, strayed) || touched(a.feeRecipient(), frozen))
 	})
+}
+
+// mayBeVoid reports whether a certified payment may fail although validators follow the rules. Apart from the exceptions
+// to I11, a payment between ordinary accounts fails if it runs before a credit, which is why no payee accepts it.
+func (w *world) mayBeVoid(p *payment) bool {
+	ranEarly := func(a *payment) bool {
+		return w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender) && (a.submitted || w.hasLostCredit(a))
+	}
+	return w.isExcepted(p) || !w.inVault() && slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true }), ranEarly)
 }
 
 // hasLostCredit reports whether a node that keeps the order has accepted something that a payment depends on, and may

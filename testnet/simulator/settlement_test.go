@@ -20,17 +20,15 @@ const (
 func (w *world) checkSettlement() {
 	w.locked(func() {
 		for _, p := range w.payments.all {
-			if w.chain.executed[p.id] != nil || len(p.proved) == 0 || w.inSubBlocks() && !w.homeCanSettle(p) {
+			if w.chain.executed[p.id] != nil || len(p.proved) == 0 {
 				continue
 			}
-			check, party := checkAccepted, w.responsibleForAccepted(p)
-			if party == "" {
-				check, party = checkCertified, w.responsibleForCertified(p)
-			}
-			switch {
-			case party != "" && !w.mayBeVoid(p):
-				w.failLocked(check, "%s was not executed, although %s could have settled it", w.describe(p), party)
-			case !p.accepted.IsZero():
+			const failure = "%s was not executed, although %s could have settled it"
+			if party := w.responsibleForAccepted(p); party != "" && !w.isExcepted(p) {
+				w.failLocked(checkAccepted, failure, w.describe(p), party)
+			} else if party := w.responsibleForCertified(p); party != "" && !w.mayBeVoid(p) {
+				w.failLocked(checkCertified, failure, w.describe(p), party)
+			} else if !p.accepted.IsZero() {
 				w.result.counts["accepted payments lost to an exception"]++
 			}
 		}
@@ -67,14 +65,21 @@ func (w *world) hadTime(from, to time.Time, hosts ...*host) bool {
 // responsibleForAccepted names those who had to settle a payment because its payee accepted it, or returns "".
 func (w *world) responsibleForAccepted(p *payment) string {
 	payee := w.hosts[w.names[p.Recipient]]
-	if p.accepted.IsZero() || payee.rolledBack.After(p.accepted) {
+	if p.accepted.IsZero() {
 		return ""
 	}
 	last := w.lastChance(p, p.accepted)
+	honest := slices.DeleteFunc(slices.Clone(p.epoch.members), func(h *host) bool { return h.dishonest })
+	fails := func(h *host) bool { return !h.sound(p.seen, last) }
+	if !p.forged && !slices.ContainsFunc(honest, fails) && w.hadTime(p.accepted, last, honest...) {
+		return "the honest validators"
+	}
+	if payee.rolledBack.After(p.accepted) {
+		return ""
+	}
 	if w.canSettle(payee) && len(*w.chain.periods(p.Recipient, frozen)) == 0 && w.hadTime(p.accepted.Add(last.Sub(p.accepted)/3), last, payee) {
 		return "its payee"
 	}
-	honest := slices.DeleteFunc(slices.Clone(p.epoch.members), func(h *host) bool { return h.dishonest })
 	if w.hadTime(p.accepted, last, append(honest, payee)...) {
 		return "its payee and the honest validators"
 	}
@@ -105,7 +110,7 @@ func (w *world) responsibleForCertified(p *payment) string {
 		}
 	}
 	last := w.lastChance(p, since)
-	if p.forged || last.Sub(since) < w.blocks(3) || !w.hadTime(since, last, honest...) {
+	if p.forged || w.inSubBlocks() && !w.homeCanSettle(p) || last.Sub(since) < w.blocks(3) || !w.hadTime(since, last, honest...) {
 		return ""
 	}
 	return "the honest validators"

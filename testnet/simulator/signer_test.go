@@ -162,6 +162,8 @@ func clonedValidator(w *world, e event, _ dice) {
 		return
 	}
 	w.enact(patron, transfer(w.feeToken, addressOf(clone.account), ample))
+	first := original.boot()
+	mayExit := first.mayExit.Swap(true) // a validator that is still recovering cannot know that it is the original
 	w.powerOn(clone)
 	began := time.Now()
 	w.sleep(max(e.length, 5*time.Second))
@@ -171,4 +173,10 @@ func clonedValidator(w *world, e event, _ dice) {
 		}
 	})
 	w.powerOff(clone)
+	if first.ctx.Err() == nil {
+		first.mayExit.Store(mayExit)
+	} else {
+		w.powerOff(original)
+		w.powerOn(original)
+	}
 }

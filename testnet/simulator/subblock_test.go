@@ -45,7 +45,7 @@ func (w *world) subBlockFault(s *submission) string {
 }
 
 // homeCanSettle reports whether a payment waited for nothing, and its home validator had neither a fault nor another
-// payment to settle. I11 does not cover the other cases.
+// payment to settle. Otherwise the payment may expire, so no payee accepts one at CERTIFIED.
 func (w *world) homeCanSettle(p *payment) bool {
 	home, expiry := homeOf(p), timeOf(p.ValidBefore)
 	competes := func(q *payment) bool {

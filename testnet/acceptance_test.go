@@ -1,0 +1,124 @@
+//go:build e2e
+
+package testnet_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/p2ptest"
+	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/stretchr/testify/require"
+)
+
+// requireWaits requires that a payee does not accept a payment, for a reason.
+func requireWaits(t *testing.T, payee *testnet.Peer, id fastpay.ID, reason string) {
+	t.Helper()
+	require.False(t, acceptsWithin(t, payee, id, 4*time.Second))
+	order, _, err := payee.Client.Orders().Show(id)
+	require.NoError(t, err)
+	require.Contains(t, order.Decision.Reason, reason)
+}
+
+// One of four validators is down, and the dishonest Grace gives the deciding vote to Bob alone. She also confirms every QC
+// that he sends. He accepts the payment only when an honest validator has its QC, and may then go offline.
+func TestPayeeThatAloneHasTheQCMayGoOffline(t *testing.T) {
+	forKinds(t, bothKinds, func(t *testing.T, ctx context.Context, kind func(*testnet.Config)) {
+		s := startShops(t, ctx, func(cfg *testnet.Config) { four(cfg); kind(cfg) }, nil)
+		defer s.close(t)
+		bob, payer := s.Peer("bob"), s.manualPayer(t, "alice")
+		tx := payer.sign(t, payer.envelope(bob.Client.Address(), 1))
+		s.crash(t, "frank")
+		s.crash(t, "alice")
+		deciding := s.forgeVote(t, ctx, s.Committee(), tx, "grace")
+		s.impostor(t, ctx, "grace", func(r *p2ptest.Recorder) {
+			r.SubmitBy(func(context.Context, p2p.PeerID, []fastpay.Payment) []p2p.SubmitResult {
+				return []p2p.SubmitResult{{Certificate: deciding}}
+			})
+		})
+		s.net.Partition([]string{"bob"}, []string{"dave", "edgar"})
+		require.NoError(t, bob.Replica.AddPayment(fastpay.Payment{Tx: tx}))
+		for _, name := range []string{"dave", "edgar"} {
+			vote := s.Peer(name).Validator.Submit(ctx, "", []fastpay.Payment{{Tx: tx}})[0].Certificate
+			require.NoError(t, bob.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddCertificate(vote)) }))
+		}
+		require.NoError(t, bob.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddCertificate(deciding)) }))
+		requireWaits(t, bob, tx.ID(), "too few validators have confirmed")
+		require.Equal(t, fastpay.StageAccepted, stage(s.Peer("dave"), tx.ID()))
+
+		s.accepts.Store(false)
+		s.net.Heal()
+		require.True(t, acceptsWithin(t, bob, tx.ID(), time.Minute))
+		s.crash(t, "bob")
+		s.accepts.Store(true)
+		waitStage(t, ctx, s.Peer("dave"), tx.ID(), fastpay.StageFinalized)
+	})
+}
+
+// Acceptance takes one more round trip, and not a block, while a validator is down.
+func TestPayeeAcceptsWithOneOfFourDown(t *testing.T) {
+	forKinds(t, bothKinds, func(t *testing.T, ctx context.Context, kind func(*testnet.Config)) {
+		s := startShops(t, ctx, func(cfg *testnet.Config) { four(cfg); kind(cfg) }, nil)
+		defer s.close(t)
+		s.accepts.Store(false)
+		alice, bob := s.Peer("alice"), s.Peer("bob")
+		require.True(t, acceptsWithin(t, bob, pay(t, ctx, alice, bob, 1), time.Second))
+		require.Zero(t, metric(t, bob, metricPushed, nil), "all validators have voted")
+		s.crash(t, "grace")
+		for range 3 {
+			require.True(t, acceptsWithin(t, bob, pay(t, ctx, alice, bob, 1), time.Second))
+		}
+	})
+}
+
+// Anyone could make Bob's payment revert by submitting it before Alice's. Carol accepts it once a block has Alice's.
+func TestPayeeWaitsForACreditInOrdinaryAccounts(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		s := startShops(t, ctx, inAccounts, map[string]uint64{"carol": 0})
+		defer s.close(t)
+		s.accepts.Store(false)
+		bob, carol := s.Peer("bob"), s.Peer("carol")
+		credit := pay(t, ctx, s.Peer("alice"), bob, 10)
+		waitStage(t, ctx, bob, credit, fastpay.StageCertified)
+		id := pay(t, ctx, bob, carol, 10)
+		requireWaits(t, carol, id, "its payer has yet to receive the money")
+		waitStage(t, ctx, bob, credit, fastpay.StageIncluded) // Bob settles it
+		require.True(t, acceptsWithin(t, carol, id, 4*time.Second))
+		require.Equal(t, fastpay.StageCertified, stage(carol, id))
+	})
+}
+
+// Alice cites Bob's own pending payment without needing it. Bob cannot sponsor that one, and settles hers without it.
+func TestPayeeSettlesWithoutAnUnneededCredit(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		s := startShops(t, ctx, inAccounts, nil)
+		defer s.close(t)
+		s.accepts.Store(false)
+		bob, payer := s.Peer("bob"), s.manualPayer(t, "alice")
+		own := pay(t, ctx, bob, s.Peer("alice"), 1)
+		waitStage(t, ctx, bob, own, fastpay.StageCertified)
+		s.crash(t, "alice")
+		env := payer.envelope(bob.Client.Address(), 1)
+		env.Parents, env.ValidBefore = []fastpay.ID{own}, qc(t, bob, own).Tx().Envelope().ValidBefore
+		tx := payer.sign(t, env)
+		s.certifyByHand(t, ctx, tx, bob, "dave", "edgar")
+		require.True(t, acceptsWithin(t, bob, tx.ID(), 4*time.Second))
+		waitStage(t, ctx, bob, tx.ID(), fastpay.StageFinalized)
+		require.Equal(t, fastpay.StageCertified, stage(bob, own))
+	})
+}
+
+func TestPayeeWaitsForTheBlockInSubBlockLanes(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		s := startShops(t, ctx, inSubBlocks, nil)
+		defer s.close(t)
+		s.accepts.Store(false)
+		requireWaits(t, s.Peer("bob"), pay(t, ctx, s.Peer("alice"), s.Peer("bob"), 1), "only one validator can settle it")
+	})
+}
