@@ -86,11 +86,11 @@ func (c *Client) closuresOf(lanes []lateLane, trim func(*fastpay.Board, []*fastp
 					c.replica.Complete(tx.ID())
 					continue
 				}
-				for _, part := range order {
-					seen[part.ID()] = true
-				}
 				if trim != nil {
 					order = trim(b, order)
+				}
+				for _, part := range order {
+					seen[part.ID()] = true
 				}
 				closures = append(closures, order)
 			}
