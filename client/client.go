@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/internal/share"
 	"github.com/allegro-p2p/allegro/client/notes"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -40,7 +41,7 @@ type Client struct {
 	metrics  *metrics
 	sender   *courier.Courier // submits own payments until a quorum has voted
 	settler  *settler
-	sharer   *sharer
+	sharer   *share.Sharer
 	guard    *signerGuard
 	notes    *notes.Post
 
@@ -117,11 +118,11 @@ func (c *Client) load() error {
 	if c.settler, err = newSettler(c); err != nil {
 		return err
 	}
-	c.sharer = newSharer(c)
+	c.sharer = share.New(c.replica, c.metrics.qcsPushed)
 	c.orders, err = orders.Open(orders.Config{
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: requestLookup{c.requests},
 		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Refunded: c.refunds.ordered, OnIgnored: c.metrics.transfersIgnored.Inc,
-		Notes: c.notes, Capacity: c.settler.capacity, Share: c.sharer.request, BlockTime: cfg.SelfSettlement.blockTime(),
+		Notes: c.notes, Capacity: c.settler.capacity, Share: c.sharer.Share, BlockTime: cfg.SelfSettlement.blockTime(),
 		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {
@@ -186,9 +187,10 @@ func (c *Client) Run(ctx context.Context) error {
 
 func (c *Client) run(ctx context.Context) error {
 	defer c.markClosed()
-	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run, c.sharer.run,
+	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
 		c.guard.run, // runs at once, so that later payments of other signers do not count as history
 		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },
+		func(ctx context.Context) error { return c.sharer.Run(ctx, c.node) },
 		func(ctx context.Context) error { return c.notes.Run(ctx, c.node) },
 	)
 	if c.transfers != nil {

@@ -3,10 +3,8 @@ package client
 import (
 	"context"
 	"math"
-	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -28,47 +26,7 @@ func (s *settler) push(ctx context.Context, lanes []lateLane) {
 			}
 		})
 	}
-	var wg sync.WaitGroup
-	for committee, payments := range items {
-		messages := splitSubmits(payments)
-		for _, m := range s.c.node.Members(committee) {
-			if m.Peer != "" {
-				wg.Go(func() {
-					for _, items := range messages {
-						if s.c.submitQCs(ctx, m, items) == nil { // a validator that refuses a payment still stores its QC
-							return
-						}
-					}
-				})
-			}
-		}
-	}
-	wg.Wait()
-}
-
-// submitQCs sends one request with certified payments to a validator. It returns nil if the request fails.
-func (c *Client) submitQCs(ctx context.Context, to p2p.MemberInfo, items []fastpay.Payment) []p2p.SubmitResult {
-	results, err := c.node.Submit(ctx, to.Peer, items)
-	if err != nil {
-		logger.Debugw("sending QCs to a validator failed", "validator", to.Name, "error", err)
-		return nil
-	}
-	c.metrics.qcsPushed.Add(float64(len(items)))
-	return results
-}
-
-// splitSubmits divides items into requests that keep the limits of the submit protocol.
-func splitSubmits(items []fastpay.Payment) (messages [][]fastpay.Payment) {
-	const listHeader = 4
-	first, size := 0, listHeader
-	for i, item := range items {
-		n := len(item.Encode())
-		if i > first && (i-first == fastpay.MaxPayments || size+n > fastpay.MaxMessageSize) {
-			messages, first, size = append(messages, items[first:i]), i, listHeader
-		}
-		size += n
-	}
-	return append(messages, items[first:])
+	s.c.sharer.Push(ctx, s.c.node, items)
 }
 
 // closuresOf returns the complete closures of the lanes' payments, each in execution order, and fetches what the others

@@ -1,4 +1,4 @@
-package client
+package share
 
 import (
 	"cmp"
@@ -12,26 +12,41 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 const (
-	// shareDelay is how long a payee waits for the remaining votes, which make it unnecessary to send the QC.
-	shareDelay = 10 * time.Millisecond
-	// sharePause is how long a validator that has not confirmed a QC receives no further one.
-	sharePause = time.Second
+	// voteDelay is how long a payee waits for the remaining votes, which make it unnecessary to send the QC.
+	voteDelay = 10 * time.Millisecond
+	// retryPause is how long a validator that has not confirmed a QC receives no further one.
+	retryPause = time.Second
 )
 
-// sharer sends the QCs of incoming payments to their voters, until so many have confirmed a QC that one of them is
+// Replica is the payee's store of verified payments.
+type Replica interface {
+	Read(f func(*fastpay.Board))
+	Update(f func(*fastpay.Board)) error
+}
+
+// Network connects to the validators. [p2p.Node] implements it.
+type Network interface {
+	Changed() <-chan struct{}
+	Members(committee common.Hash) []p2p.MemberInfo
+	Submit(ctx context.Context, to p2p.PeerID, items []fastpay.Payment) ([]p2p.SubmitResult, error)
+}
+
+// Sharer sends the QCs of incoming payments to their voters, until so many have confirmed a QC that one of them is
 // honest: see [fastpay.Board.Shared]. Its maps are no larger than the Board.
-type sharer struct {
-	c       *Client
+type Sharer struct {
+	replica Replica
+	sent    prometheus.Counter
 	due     wake.Signal // there are requests
-	answers chan shareAnswer
+	answers chan answer
 
 	mu        sync.Mutex // guards requested
 	requested map[fastpay.ID]struct{}
 
-	// The goroutine of run owns these.
+	// The goroutine of Run owns these.
 	chains map[generation]*unsharedChain
 	busy   map[p2p.PeerID]bool // validators with a call in progress
 }
@@ -52,22 +67,24 @@ type unsharedChain struct {
 	confirmed map[int]*fastpay.Tx // the highest payment whose QC each validator has confirmed, by signer index
 }
 
-// shareAnswer lists the payments whose QCs a validator has confirmed.
-type shareAnswer struct {
+// answer lists the payments whose QCs a validator has confirmed.
+type answer struct {
 	from      p2p.MemberInfo
 	confirmed []*fastpay.Tx
 }
 
-func newSharer(c *Client) *sharer {
-	return &sharer{
-		c: c, due: wake.NewSignal(), answers: make(chan shareAnswer), requested: make(map[fastpay.ID]struct{}),
+// New returns a Sharer that counts the payments that it sends in sent.
+func New(replica Replica, sent prometheus.Counter) *Sharer {
+	return &Sharer{
+		replica: replica, sent: sent,
+		due: wake.NewSignal(), answers: make(chan answer), requested: make(map[fastpay.ID]struct{}),
 		chains: make(map[generation]*unsharedChain), busy: make(map[p2p.PeerID]bool),
 	}
 }
 
-// request implements [orders.Config.Share].
-func (s *sharer) request(id fastpay.ID) {
-	time.AfterFunc(shareDelay, func() {
+// Share has a certified payment confirmed, unless the remaining votes arrive first. It does not block.
+func (s *Sharer) Share(id fastpay.ID) {
+	time.AfterFunc(voteDelay, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.requested[id] = struct{}{}
@@ -75,22 +92,22 @@ func (s *sharer) request(id fastpay.ID) {
 	})
 }
 
-// run works until ctx ends or the store fails.
-func (s *sharer) run(ctx context.Context) error {
+// Run works until ctx ends or the store fails.
+func (s *Sharer) Run(ctx context.Context, network Network) error {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for {
-		peersChanged := s.c.node.Changed()
+		peersChanged := network.Changed()
 		for committee, chains := range s.open() {
-			for _, m := range s.c.node.Members(committee) {
+			for _, m := range network.Members(committee) {
 				if m.Peer == "" || s.busy[m.Peer] {
 					continue
 				}
 				if items := s.itemsFor(m.Index, chains); len(items) > 0 {
 					s.busy[m.Peer] = true
-					calls.Go(func() { s.send(ctx, m, items) })
+					calls.Go(func() { s.confirm(ctx, network, m, items) })
 				}
 			}
 		}
@@ -100,8 +117,8 @@ func (s *sharer) run(ctx context.Context) error {
 		case <-peersChanged:
 		case <-s.due:
 			s.takeRequests()
-		case answer := <-s.answers:
-			if err := s.count(answer); err != nil {
+		case reply := <-s.answers:
+			if err := s.count(reply); err != nil {
 				return err
 			}
 		}
@@ -109,12 +126,12 @@ func (s *sharer) run(ctx context.Context) error {
 }
 
 // takeRequests adds the requested payments to their chains.
-func (s *sharer) takeRequests() {
+func (s *Sharer) takeRequests() {
 	s.mu.Lock()
 	ids := s.requested
 	s.requested = make(map[fastpay.ID]struct{})
 	s.mu.Unlock()
-	s.c.replica.Read(func(b *fastpay.Board) {
+	s.replica.Read(func(b *fastpay.Board) {
 		for id := range ids {
 			tx, held := b.Tx(id)
 			if !held || !b.Proved(id) {
@@ -130,11 +147,11 @@ func (s *sharer) takeRequests() {
 }
 
 // open removes the chains that need nothing more, and returns the others by committee.
-func (s *sharer) open() map[common.Hash][]*unsharedChain {
+func (s *Sharer) open() map[common.Hash][]*unsharedChain {
 	chains := make(map[common.Hash][]*unsharedChain)
-	s.c.replica.Read(func(b *fastpay.Board) {
+	s.replica.Read(func(b *fastpay.Board) {
 		for key, chain := range s.chains {
-			if id := chain.top.ID(); b.Shared(id) || !awaitsBlock(b.Stage(id)) {
+			if id := chain.top.ID(); b.Shared(id) || b.Stage(id) != fastpay.StageCertified {
 				delete(s.chains, key)
 			} else {
 				chains[key.committee] = append(chains[key.committee], chain)
@@ -145,8 +162,8 @@ func (s *sharer) open() map[common.Hash][]*unsharedChain {
 }
 
 // itemsFor returns one request with the QCs that a validator has voted for and not confirmed.
-func (s *sharer) itemsFor(signer int, chains []*unsharedChain) (items []fastpay.Payment) {
-	s.c.replica.Read(func(b *fastpay.Board) {
+func (s *Sharer) itemsFor(signer int, chains []*unsharedChain) (items []fastpay.Payment) {
+	s.replica.Read(func(b *fastpay.Board) {
 		for _, chain := range chains {
 			id := chain.top.ID()
 			if len(items) == fastpay.MaxPayments || chain.confirmed[signer] == chain.top || !b.Voted(id, signer) {
@@ -160,34 +177,34 @@ func (s *sharer) itemsFor(signer int, chains []*unsharedChain) (items []fastpay.
 	return splitSubmits(items)[0]
 }
 
-// send submits QCs to a validator. A validator stores an item's QCs before it returns its vote, so the vote confirms them.
-func (s *sharer) send(ctx context.Context, to p2p.MemberInfo, items []fastpay.Payment) {
-	answer := shareAnswer{from: to}
-	for i, result := range s.c.submitQCs(ctx, to, items) {
+// confirm submits QCs to a validator. A validator stores an item's QCs before it returns its vote, so the vote confirms them.
+func (s *Sharer) confirm(ctx context.Context, network Network, to p2p.MemberInfo, items []fastpay.Payment) {
+	reply := answer{from: to}
+	for i, result := range s.submit(ctx, network, to, items) {
 		if result.Certificate != nil {
-			answer.confirmed = append(answer.confirmed, items[i].Tx)
+			reply.confirmed = append(reply.confirmed, items[i].Tx)
 		}
 	}
-	if len(answer.confirmed) == 0 && wake.Sleep(ctx, sharePause) != nil {
+	if len(reply.confirmed) == 0 && wake.Sleep(ctx, retryPause) != nil {
 		return
 	}
 	select {
-	case s.answers <- answer:
+	case s.answers <- reply:
 	case <-ctx.Done():
 	}
 }
 
 // count records a validator's confirmations. Errors come from the store.
-func (s *sharer) count(answer shareAnswer) error {
-	delete(s.busy, answer.from.Peer)
-	return s.c.replica.Update(func(b *fastpay.Board) {
-		for _, tx := range answer.confirmed {
+func (s *Sharer) count(reply answer) error {
+	delete(s.busy, reply.from.Peer)
+	return s.replica.Update(func(b *fastpay.Board) {
+		for _, tx := range reply.confirmed {
 			chain := s.chains[generationOf(tx)]
 			committee, known := b.Rules().Committee(tx.CommitteeID())
 			if chain == nil || !known {
 				continue
 			}
-			chain.confirmed[answer.from.Index] = tx
+			chain.confirmed[reply.from.Index] = tx
 			if shared := chain.highestShared(committee); shared != nil {
 				b.NoteShared(shared.ID())
 			}
