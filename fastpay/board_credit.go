@@ -4,7 +4,8 @@ package fastpay
 // its payer. Anyone can submit such a payment too early, and it then reverts. A vault skips it instead, so there the
 // result is always false.
 //
-// unread reports that the payer's balance may prove otherwise. It is then among the [Board.Questions].
+// needs relies on the last balance that was read. unread reports that a payee must await the current one before it accepts
+// the payment. That balance is then among the [Board.Questions].
 func (b *Board) NeedsCredit(id ID) (needs, unread bool) {
 	rec := b.records[id]
 	if rec == nil || rec.committee.traits.slotsReserved {
@@ -14,16 +15,13 @@ func (b *Board) NeedsCredit(id ID) (needs, unread bool) {
 	if whole && !cites {
 		return false, false // validators can have counted only the balance
 	}
-	// A payer that cites a credit may have spent an older balance outside the network.
 	h := rec.lane.holding
-	current := h != nil && h.at.Number >= b.chain.finalized.Number
-	if (current || h != nil && !cites) && b.holdingCovers(rec) {
-		return false, false
-	}
-	if !current {
+	needs = h == nil || !b.holdingCovers(rec)
+	// A payer that cites a credit may have spent an older balance outside the network.
+	if unread = h == nil || (needs || cites) && h.at.Number < b.chain.finalized.Number; unread {
 		b.askHolding(rec.lane)
 	}
-	return true, !current
+	return needs, unread
 }
 
 // citesOpenCredit reports whether a payment or a stored predecessor cites a payment that is not known to be settled. If

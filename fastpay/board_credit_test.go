@@ -41,7 +41,7 @@ func TestCitedCreditIsNeededUntilABlockHasIt(t *testing.T) {
 	p.requireCredit("within the balance", covered, false, false)
 	p.requireCredit("above the balance", tx, true, false)
 	p.block(1)
-	p.requireCredit("with an old balance", covered, true, true)
+	p.requireCredit("with an old balance", covered, false, true)
 	p.lags = true
 	p.block(1, credit)
 	p.requireCredit("after the credit", tx, false, false)
