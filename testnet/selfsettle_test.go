@@ -115,7 +115,7 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 
 		carol := s.Peer("carol")
 		waitStage(t, ctx, carol, second, fastpay.StageFinalized)
-		require.LessOrEqual(t, outcome(t, carol, first), outcome(t, carol, second))
+		requireStage(t, ctx, carol, first, fastpay.StageFinalized)
 		waitBlocks(t, ctx, carol, 4)
 		require.EqualValues(t, 2, metric(t, carol, metricSelfSettled, nil))
 		require.Positive(t, metric(t, carol, metricSelfFees, nil))

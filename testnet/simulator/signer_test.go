@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -163,7 +164,13 @@ func clonedValidator(w *world, e event, _ dice) {
 	}
 	w.enact(patron, transfer(w.feeToken, addressOf(clone.account), ample))
 	first := original.boot()
-	mayExit := first.mayExit.Swap(true) // a validator that is still recovering cannot know that it is the original
+	mayExit := first.mayExit.Load()
+	w.use(original, func(_ context.Context, p *testnet.Peer) {
+		// A validator that has yet to recover cannot know that it is the original. One that signs must keep running.
+		if _, reason := p.Validator.MaySign(w.rules.Committees()[0].ID()); reason != nil {
+			first.mayExit.Store(true)
+		}
+	})
 	w.powerOn(clone)
 	began := time.Now()
 	w.sleep(max(e.length, 5*time.Second))
