@@ -116,7 +116,9 @@ func (c *Client) exit(ctx context.Context, e Exit, want exitStep) (Exit, error) 
 
 const (
 	completionWindow = 30 // seconds; the longest life of a transaction without a nonce
-	completionMargin = 10 // seconds that must be left of a window
+	// More than this many seconds must be left of a window. The transaction may miss the next block, and the one after it
+	// must still precede the expiry.
+	completionMargin = 10
 )
 
 // completeOnce completes an exit from a version 1 vault, in which a second completion would start a new exit. Chain time is
@@ -128,7 +130,7 @@ func (c *Client) completeOnce(ctx context.Context, payer tempo.Payer, e Exit) (c
 		if err != nil {
 			return common.Hash{}, err
 		}
-		if left := completionWindow - now%completionWindow; left >= completionMargin {
+		if left := completionWindow - now%completionWindow; left > completionMargin {
 			return c.cfg.Chain.TransactBefore(ctx, payer, now+left, completeExitGas, c.exitCalls(e, completeStep)...)
 		}
 		if err := wake.Sleep(ctx, blockPoll); err != nil {
