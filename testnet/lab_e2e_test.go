@@ -4,11 +4,17 @@ package testnet_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 )
@@ -77,4 +83,62 @@ func histogramCount(t *testing.T, p *testnet.Peer, name string) (n uint64) {
 		}
 	}
 	return n
+}
+
+// shortLives makes payments expire within about half a minute of chain time.
+func shortLives(f *netfile.File) {
+	f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds = f.Chain.LeastSettleSeconds(), 35
+}
+
+// four configures four validators, of which one may be faulty.
+func four(cfg *testnet.Config) { cfg.Validators = 4 }
+
+// cutOff disconnects a host from all others until the network heals.
+func (v *virtual) cutOff(name string) {
+	var others []string
+	for _, p := range v.Peers {
+		if p.Name != name {
+			others = append(others, p.Name)
+		}
+	}
+	v.net.Partition([]string{name}, others)
+}
+
+// total returns the sum of a metric over the validators.
+func (v *virtual) total(t *testing.T, name string, labels prometheus.Labels) (sum float64) {
+	for _, p := range v.validators() {
+		sum += metric(t, p, name, labels)
+	}
+	return sum
+}
+
+// conditionOf returns one of a peer's health conditions.
+func conditionOf(t *testing.T, p *testnet.Peer, name string) health.Condition {
+	t.Helper()
+	all := p.Health()
+	i := slices.IndexFunc(all, func(c health.Condition) bool { return c.Name == name })
+	require.GreaterOrEqual(t, i, 0, "%s has no condition %s", p.Name, name)
+	return all[i]
+}
+
+// sponsorBalance returns the balance of a validator's sponsor at the newest block.
+func (v *virtual) sponsorBalance(t *testing.T, ctx context.Context, name string) int64 {
+	chain := v.Chain.Dial(tempo.Options{Now: time.Now})
+	defer chain.Close()
+	head, err := chain.Header(ctx, tempo.Latest)
+	require.NoError(t, err)
+	held, err := chain.BalanceAt(ctx, head.Number, head.Hash, testnet.FeeToken, crypto.PubkeyToAddress(v.sponsors[name].PublicKey))
+	require.NoError(t, err)
+	return int64(held.Uint64())
+}
+
+// share makes a client that starts later pay from another client's account.
+func (v *virtual) share(of, with string) { v.shared[with] = of }
+
+// vote submits a payment to one validator and returns its vote.
+func (s *stranger) vote(t *testing.T, ctx context.Context, to string, tx *fastpay.Tx, parents ...*fastpay.QC) *fastpay.Certificate {
+	t.Helper()
+	res := s.submit(t, ctx, to, tx, parents...)
+	require.Nil(t, res.Reject, "%s refused", to)
+	return res.Certificate
 }

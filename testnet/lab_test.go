@@ -11,10 +11,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
-	"github.com/allegro-p2p/allegro/p2p/health"
-	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
-	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -43,31 +40,12 @@ func inBubble(t *testing.T, run func(t *testing.T, ctx context.Context)) {
 	})
 }
 
-// shortLives makes payments expire within about half a minute of chain time.
-func shortLives(f *netfile.File) {
-	f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds = f.Chain.LeastSettleSeconds(), 35
-}
-
-// four configures four validators, of which one may be faulty.
-func four(cfg *testnet.Config) { cfg.Validators = 4 }
-
 // rules returns the network's rules.
 func (v *virtual) rules(t *testing.T) *fastpay.Rules {
 	t.Helper()
 	rules, err := v.File().Rules()
 	require.NoError(t, err)
 	return rules
-}
-
-// cutOff disconnects a host from all others until the network heals.
-func (v *virtual) cutOff(name string) {
-	var others []string
-	for _, p := range v.Peers {
-		if p.Name != name {
-			others = append(others, p.Name)
-		}
-	}
-	v.net.Partition([]string{name}, others)
 }
 
 // validators returns the running validators.
@@ -164,14 +142,6 @@ func (s *stranger) submit(t *testing.T, ctx context.Context, to string, tx *fast
 	results, err := s.Submit(ctx, s.net.Peer(to).Node.ID(), []fastpay.Payment{{Tx: tx, Parents: parents}})
 	require.NoError(t, err, "submitting to %s", to)
 	return results[0]
-}
-
-// vote submits a payment to one validator and returns its vote.
-func (s *stranger) vote(t *testing.T, ctx context.Context, to string, tx *fastpay.Tx, parents ...*fastpay.QC) *fastpay.Certificate {
-	t.Helper()
-	res := s.submit(t, ctx, to, tx, parents...)
-	require.Nil(t, res.Reject, "%s refused", to)
-	return res.Certificate
 }
 
 // refused submits a payment to one validator and requires a refusal with a code.
@@ -325,30 +295,28 @@ func syncIDs(ids ...fastpay.ID) p2p.SyncRequest {
 	return p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: ids}
 }
 
-// total returns the sum of a metric over the validators.
-func (v *virtual) total(t *testing.T, name string, labels prometheus.Labels) (sum float64) {
-	for _, p := range v.validators() {
-		sum += metric(t, p, name, labels)
-	}
-	return sum
-}
-
-// conditionOf returns one of a peer's health conditions.
-func conditionOf(t *testing.T, p *testnet.Peer, name string) health.Condition {
+// home returns the validator that submits a payer's payments in a turn.
+func (v *virtual) home(t *testing.T, payer *manualPayer, attempt uint64) *testnet.Peer {
 	t.Helper()
-	all := p.Health()
-	i := slices.IndexFunc(all, func(c health.Condition) bool { return c.Name == name })
-	require.GreaterOrEqual(t, i, 0, "%s has no condition %s", p.Name, name)
-	return all[i]
+	index := payer.lane().Home(v.Committee(), attempt)
+	p := v.Peer(v.File().MemberName(v.Committee().ID(), index))
+	require.NotNil(t, p)
+	return p
 }
 
-// sponsorBalance returns the balance of a validator's sponsor at the newest block.
-func (v *virtual) sponsorBalance(t *testing.T, ctx context.Context, name string) int64 {
-	chain := v.Chain.Dial(tempo.Options{Now: time.Now})
-	defer chain.Close()
-	head, err := chain.Header(ctx, tempo.Latest)
-	require.NoError(t, err)
-	held, err := chain.BalanceAt(ctx, head.Number, head.Hash, testnet.FeeToken, crypto.PubkeyToAddress(v.sponsors[name].PublicKey))
-	require.NoError(t, err)
-	return int64(held.Uint64())
+// submissions returns the number of payments that a validator has submitted to its node.
+func submissions(t *testing.T, p *testnet.Peer) float64 {
+	t.Helper()
+	return metric(t, p, "allegro_settle_submissions_total", prometheus.Labels{"result": "ok"}) +
+		metric(t, p, "allegro_settle_submissions_total", prometheus.Labels{"result": "known"})
+}
+
+// payCents makes an honest payment and waits for its QC at the payee.
+func payCents(t *testing.T, ctx context.Context, from, to *testnet.Peer, cents uint64) fastpay.ID {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	id := payNow(t, ctx, from, to, cents)
+	requireStage(t, ctx, to, id, fastpay.StageCertified)
+	return id
 }

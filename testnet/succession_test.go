@@ -1,3 +1,5 @@
+//go:build e2e
+
 package testnet_test
 
 import (
@@ -8,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -42,4 +45,48 @@ func (v *virtual) propose(t *testing.T, by string, start uint64, change func([]n
 	p, err := member.Propose(t.Context(), next, proofs)
 	require.NoError(t, err)
 	return p
+}
+
+// A validator leaves the committee. Nothing is restarted, no payment fails, and none waits longer than the handover
+// between the epochs.
+func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 70, quickEpochs)
+		defer v.close(t)
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		start := uint64(time.Now().Unix()) + 45
+		p := v.propose(t, "dave", start, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+		var last fastpay.ID
+		for time.Now().Unix() < int64(start)+10 {
+			began := time.Now()
+			last = payCents(t, ctx, alice, bob, 1)
+			require.Less(t, time.Since(began), 20*time.Second)
+			time.Sleep(time.Second)
+		}
+		qc, err := bob.Client.QC(last)
+		require.NoError(t, err)
+		require.Equal(t, p.Committee().ID(), qc.Committee().ID())
+	})
+}
+
+// A validator with an empty store reads approvals of a proposal that it cannot fetch yet. It waits for the proposal. If
+// it skipped the approvals, it would vote for payments that outlive the epoch.
+func TestApprovalsWaitForTheirProposal(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 71, quickEpochs)
+		defer v.close(t)
+		v.crash(t, "grace")
+		p := v.propose(t, "dave", uint64(time.Now().Unix())+600, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+		waitBlocks(t, ctx, v.Peer("dave"), 3)
+		v.cutOff("grace")
+		v.restart(t, "grace", vfs.NewCrashableMem())
+		waitBlocks(t, ctx, v.Peer("dave"), 20)
+		v.net.Heal()
+		book := v.Peer("grace").Validator.Successions()
+		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
+	})
 }

@@ -42,9 +42,6 @@ type virtual struct {
 	shared   map[string]string // clients that pay from another client's account
 }
 
-// share makes a client that starts later pay from another client's account.
-func (v *virtual) share(of, with string) { v.shared[with] = of }
-
 // startVirtual starts a network inside a synctest bubble. Round trips differ per
 // seed.
 func startVirtual(t *testing.T, seed uint64, change func(*testnet.Config)) *virtual {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package p2ptest_test
 
 import (
