@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -21,8 +22,8 @@ import (
 // fault.
 func dishonestValidator(w *world, e event, d dice) {
 	h := w.host(e.target)
+	var tolerated bool
 	w.operate(h, func() {
-		var tolerated bool
 		w.locked(func() {
 			tolerated = w.tolerates(h)
 			h.dishonest = tolerated
@@ -39,6 +40,18 @@ func dishonestValidator(w *world, e event, d dice) {
 			w.collude(e.name("colluder"), d)
 		}
 	})
+	if tolerated && d.chance(30) && w.sleep(silenceNoticed) {
+		w.payWhileNobodySettles(d)
+	}
+}
+
+// payWhileNobodySettles has the users pay while the honest validators' nodes drop all transactions. Independent events
+// seldom leave a payee with a late payment and a dishonest validator.
+func (w *world) payWhileNobodySettles(d dice) {
+	var outage sync.WaitGroup
+	outage.Go(func() { w.breakValidatorNodes(dropping, 12*time.Second+w.blocks(5)) })
+	w.work(d, 4*time.Second, time.Second/2)
+	outage.Wait()
 }
 
 // traitor is the node of a dishonest validator of the first committee.
@@ -130,8 +143,12 @@ func (t *traitor) vote(p *payment) {
 		how   tactic
 		delay time.Duration
 	)
+	peers := t.node.Peers()
 	w.locked(func() {
 		w.recordVote(p, batch.Certificate(0), nil)
+		if slices.ContainsFunc(peers, func(info p2p.PeerInfo) bool { return info.State == p2p.PeerReady && w.isPayee(info.ID, p) }) {
+			p.pushed[w.hosts[t.name]] = time.Time{}
+		}
 		how, delay = pick(t.dice, t.tactics...), time.Until(timeOf(p.ValidBefore))-between(t.dice, 0, 20*time.Second)
 	})
 	switch how {
@@ -147,6 +164,12 @@ func (t *traitor) vote(p *payment) {
 			}
 		})
 	}
+}
+
+// isPayee reports whether a peer is the wallet that a payment goes to. mu must be held.
+func (w *world) isPayee(id p2p.PeerID, p *payment) bool {
+	h := w.hosts[w.names[p.Recipient]]
+	return h != nil && w.links.Host(h.name).PeerID() == id
 }
 
 // sent fails the run if the node has refused to publish something.
@@ -175,11 +198,15 @@ func (t *traitor) publishHead(view fastpay.HeadView) {
 }
 
 // answerSubmit votes or refuses with any code.
-func (t *traitor) answerSubmit(_ context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
+func (t *traitor) answerSubmit(_ context.Context, from p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 	w, results := t.world, make([]p2p.SubmitResult, len(items))
 	w.locked(func() {
 		for i, item := range items {
-			if p := w.record(item.Tx, t.committee); p.votes[t.signer] != nil && t.dice.chance(50) {
+			p, self := w.record(item.Tx, t.committee), w.hosts[t.name]
+			if at, expected := p.pushed[self]; expected && at.IsZero() && w.isPayee(from, p) {
+				p.pushed[self] = time.Now()
+			}
+			if p.votes[t.signer] != nil && t.dice.chance(50) {
 				results[i].Certificate = p.votes[t.signer]
 			} else {
 				results[i].Reject = fastpay.RejectOf(pick(t.dice, fastpay.Codes()...))

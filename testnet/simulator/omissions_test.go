@@ -75,23 +75,33 @@ func (w *world) missedResend(p *payment) string {
 	return "was not sent again by " + first.host.name + ", whose node had refused its predecessor"
 }
 
-// missedPush describes how a payee has paid for a payment's settlement without giving the validators its QC, or returns "".
+// missedPush describes how a payee has not given a validator the QC of a payment that was late, or that it has paid to
+// settle, or returns "".
 func (w *world) missedPush(p *payment) string {
-	i := slices.IndexFunc(p.submissions, func(s *submission) bool { return s.host.wallet != nil && s.host.wallet.address == p.Recipient })
-	if i < 0 || p.accepted.IsZero() || len(w.epochs) > 1 || !w.waitsForNothing(p, p.accepted) {
+	if p.accepted.IsZero() || len(w.epochs) > 1 || !w.waitsForNothing(p, p.accepted) {
 		return ""
 	}
-	payee, due := p.submissions[i].host, p.submissions[i].at.Add(2*time.Second)
+	payee, due := w.hosts[w.names[p.Recipient]], p.accepted.Add(max(5*time.Second, w.blocks(3))+w.blocks(2)+2*time.Second)
+	if i := slices.IndexFunc(p.submissions, func(s *submission) bool { return s.host == payee }); i >= 0 {
+		w.result.counts["payments submitted by their payee"]++
+		due = p.submissions[i].at.Add(2 * time.Second)
+	} else if due.After(time.Now()) || !w.pendingAt(due)(p) {
+		return ""
+	}
 	occupies := func(q *payment) bool { // a push waits for validators that are down, and no other starts meanwhile
 		return q != p && q.Recipient == p.Recipient && isBefore(q.accepted, due) &&
 			w.pendingAt(latest(q.accepted.Add(3*time.Second), p.accepted.Add(-silenceNoticed)))(q)
 	}
-	if !payee.awake(p.accepted, due) || !w.calm(p.accepted, due) && slices.ContainsFunc(w.payments.all, occupies) {
+	mayBeDown := func(h *host) bool { return h.impaired.touch(p.accepted.Add(-silenceNoticed), due) }
+	if !payee.awake(p.accepted, due) || slices.ContainsFunc(p.epoch.members, mayBeDown) && slices.ContainsFunc(w.payments.all, occupies) {
 		return ""
 	}
 	for _, h := range p.epoch.members {
-		if h.awake(p.accepted, due) && !isBefore(p.proved[h], due) {
-			return "was settled by its payee, which had not sent the QC to " + h.name
+		// Honest validators usually obtain the QC from each other, so an omission shows more often at a dishonest one.
+		pushed, connected := p.pushed[h]
+		if h.awake(p.accepted, due) && !isBefore(p.proved[h], due) ||
+			connected && payee.awake(p.seen, due) && !h.impaired.touch(p.seen, due) && !isBefore(pushed, due) {
+			return "was late, but its payee did not send the QC to " + h.name
 		}
 	}
 	return ""

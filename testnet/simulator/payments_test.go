@@ -44,6 +44,9 @@ type payment struct {
 	spare map[int]bool
 	// ended records since when peers have reported that it will not be executed.
 	ended map[*host]time.Time
+	// pushed has an entry for each dishonest validator that was connected to its payee when it appeared: the time at which
+	// the payee first submitted it to that validator, or zero.
+	pushed map[*host]time.Time
 	// ordered is when its payee accepted it. accepted is the same time, but only if that was at CERTIFIED.
 	ordered, accepted time.Time
 	// rejected is when its payer first reported it as REJECTED.
@@ -96,7 +99,7 @@ func (w *world) record(tx *fastpay.Tx, c *fastpay.Committee) *payment {
 	p := &payment{
 		Envelope: tx.Envelope(), id: tx.ID(), tx: tx, epoch: w.epochOf(c.ID()), seen: time.Now(),
 		votes: make(map[int]*fastpay.Certificate), holders: make(map[int]map[*host]time.Time), proved: make(map[*host]time.Time),
-		spare: make(map[int]bool), ended: make(map[*host]time.Time),
+		pushed: make(map[*host]time.Time), spare: make(map[int]bool), ended: make(map[*host]time.Time),
 	}
 	if signed := w.payments.drafts[p.id]; !signed.IsZero() {
 		p.seen = signed

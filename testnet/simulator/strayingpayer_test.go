@@ -44,6 +44,24 @@ func strayingPayer(w *world, e event, d dice) {
 		w.leaveVault(d, key)
 	default:
 		w.void(d, key, p)
+		s.payAgain(d, key, p)
+	}
+}
+
+// payAgain fetches back the money for a payment that the payer has tried to void, and pays the same payee a part of it.
+func (s *stranger) payAgain(d dice, key *ecdsa.PrivateKey, p *payment) {
+	w := s.world
+	if !w.sleep(w.blocks(2)) {
+		return
+	}
+	var stashed int64
+	w.locked(func() { stashed = min(w.balance(addressOf(w.bystanders[1])), p.debit()) })
+	w.enact(w.bystanders[1], transfer(testnet.Asset, p.Sender, uint64(stashed)))
+	if w.sleep(w.blocks(1 + w.finalityLag)) {
+		env := w.invent(d, key, 0)
+		env.Recipient = p.Recipient
+		env.Amount.SetUint64(min(env.Amount.Uint64(), cent))
+		s.deliver(d, w.sign(key, env), w.honest(p2p.RoleValidator))
 	}
 }
 
