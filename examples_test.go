@@ -29,7 +29,7 @@ var noExample = map[string]string{
 
 // Every public package has a runnable example.
 func TestEveryPublicPackageHasAnExample(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{if .GoFiles}}{{.Name}} {{.ImportPath}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}{{end}}`, "./...").Output()
+	out, err := exec.Command("go", "list", "-tags=e2e", "-f", `{{if .GoFiles}}{{.Name}} {{.ImportPath}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}{{end}}`, "./...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}

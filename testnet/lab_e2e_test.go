@@ -142,3 +142,9 @@ func (s *stranger) vote(t *testing.T, ctx context.Context, to string, tx *fastpa
 	require.Nil(t, res.Reject, "%s refused", to)
 	return res.Certificate
 }
+
+// stage returns the stage of a payment at a peer.
+func stage(p *testnet.Peer, id fastpay.ID) (at fastpay.Stage) {
+	p.Replica.Read(func(b *fastpay.Board) { at = b.Stage(id) })
+	return at
+}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
@@ -201,12 +202,6 @@ func pollPayment(ctx context.Context, p *testnet.Peer, id fastpay.ID) (stop func
 	}
 }
 
-// stage returns the stage of a payment at a peer.
-func stage(p *testnet.Peer, id fastpay.ID) (at fastpay.Stage) {
-	p.Replica.Read(func(b *fastpay.Board) { at = b.Stage(id) })
-	return at
-}
-
 // outcome returns the block that used a payment's slot, as a peer sees it.
 func outcome(t *testing.T, p *testnet.Peer, id fastpay.ID) (block uint64) {
 	t.Helper()
@@ -319,4 +314,20 @@ func payCents(t *testing.T, ctx context.Context, from, to *testnet.Peer, cents u
 	id := payNow(t, ctx, from, to, cents)
 	requireStage(t, ctx, to, id, fastpay.StageCertified)
 	return id
+}
+
+// payNow makes a payment of cents and does not wait for it.
+func payNow(t *testing.T, ctx context.Context, from, to *testnet.Peer, cents uint64) fastpay.ID {
+	t.Helper()
+	id, err := from.Client.Pay(ctx, orderOf(to, cents))
+	require.NoError(t, err)
+	return id
+}
+
+// orderOf returns a payment order of cents.
+func orderOf(to *testnet.Peer, cents uint64) client.Order {
+	return client.Order{
+		To: to.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(cents * testnet.Dollar / 100),
+		Parents: client.Parents{Auto: true},
+	}
 }

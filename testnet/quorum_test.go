@@ -1,3 +1,5 @@
+//go:build e2e
+
 package testnet_test
 
 import (
@@ -126,6 +128,210 @@ func TestWalletRefusesUnpayableOrders(t *testing.T) {
 		for _, p := range v.Peers {
 			p.Replica.Read(func(b *fastpay.Board) { require.Equal(t, 1, b.Len(), "%s holds a refused payment", p.Name) })
 		}
+		v.requireSound(t)
+	})
+}
+
+// TestThreeOfFourSuffice plays the scene with one of four validators down
+// throughout.
+func TestThreeOfFourSuffice(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 10, four)
+		defer v.close(t)
+		v.crash(t, "edgar")
+		time.Sleep(10 * time.Second)
+		res, err := v.Play(ctx, func(testnet.Event) {})
+		require.NoError(t, err)
+		require.Empty(t, res.Reason)
+		require.Equal(t, testnet.Pass, res.Verdict)
+		for _, hop := range res.Hops {
+			require.NotContains(t, hop.Signers, "edgar")
+		}
+		v.requireSound(t)
+	})
+}
+
+// With one of two validators down, a payment stays ACCEPTED without a QC. It certifies when the validator returns.
+func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 11, nil)
+		defer v.close(t)
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		disk := v.crash(t, "edgar")
+		id := pay(t, ctx, alice, bob, 10)
+		waitStage(t, ctx, bob, id, fastpay.StageAccepted)
+		time.Sleep(time.Minute)
+		for _, p := range []*testnet.Peer{alice, bob, v.Peer("dave"), v.Peer("olivia")} {
+			require.Equal(t, fastpay.StageAccepted, stage(p, id), p.Name)
+		}
+		v.restart(t, "edgar", disk)
+		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
+		v.requireBalances(t, ctx, bob, map[string]uint64{"alice": 5 * testnet.Dollar, "bob": 15 * testnet.Dollar})
+		v.requireSound(t)
+	})
+}
+
+// A validator, a second payer and the aggregator are partitioned off while the majority certifies and settles. Nothing
+// is certified twice, and after the partition heals every peer holds the same payments, QCs and stages.
+func TestPartitionHeals(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 12, four)
+		defer v.close(t)
+		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
+		v.net.Partition([]string{"dave", "carol", "olivia"}, []string{"edgar", "frank", "grace", "alice", "bob"})
+
+		t1 := payCents(t, ctx, alice, bob, 1000)
+		t2 := payNow(t, ctx, bob, carol, 1000)
+		requireStage(t, ctx, bob, t2, fastpay.StageCertified)
+		// The payer in the minority gets one vote and no quorum.
+		t3 := payNow(t, ctx, carol, bob, 100)
+		waitStage(t, ctx, carol, t3, fastpay.StageAccepted)
+		waitStage(t, ctx, bob, t2, fastpay.StageFinalized)
+		require.Equal(t, fastpay.StageAccepted, stage(carol, t3))
+
+		v.net.Heal()
+		ids := []fastpay.ID{t1, t2, t3}
+		v.requireAgreement(t, ctx, ids...)
+		for _, id := range ids {
+			require.Equal(t, fastpay.StageFinalized, stage(carol, id))
+		}
+		v.requireBalances(t, ctx, carol, map[string]uint64{"alice": 5 * testnet.Dollar, "bob": 6 * testnet.Dollar, "carol": 14 * testnet.Dollar})
+		v.requireSound(t)
+	})
+}
+
+// requireAgreement waits until every running peer has the payments in the same terminal stage with their QCs, and all
+// full peers hold the same data (I9).
+func (v *virtual) requireAgreement(t *testing.T, ctx context.Context, ids ...fastpay.ID) {
+	t.Helper()
+	full := v.Peers[0]
+	require.Nil(t, full.Client, "a wallet holds only its own payments")
+	for _, p := range v.Peers {
+		select {
+		case <-p.Done():
+			continue
+		default:
+		}
+		for _, id := range ids {
+			stop := pollPayment(ctx, p, id)
+			waitBoard(t, ctx, p, "a final stage of "+id.String(), func(b *fastpay.Board) bool { return b.Stage(id).Terminal() })
+			waitSame(t, ctx, p, full, "the stage of "+id.String(), func(b *fastpay.Board) fastpay.Stage { return b.Stage(id) })
+			waitSame(t, ctx, p, full, "the QC of "+id.String(), func(b *fastpay.Board) bool { _, held := b.QC(id); return held })
+			stop()
+		}
+		if p.Client == nil {
+			waitSame(t, ctx, p, full, "all evidence", (*fastpay.Board).Digests)
+		}
+	}
+}
+
+// An aggregator and a payee start with empty disks after payments were certified, executed, expired and convicted. They
+// reach the same state as the other peers, and the payee can spend its money.
+func TestLateJoinersSeeTheSame(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 13, func(cfg *testnet.Config) {
+			attacked(cfg)
+			cfg.EditFile = shortLives
+		})
+		defer v.close(t)
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		for _, name := range []string{"mallory", "bob", "olivia"} {
+			require.NoError(t, v.Peer(name).Stop())
+		}
+		mallory := v.manualPayer(t, "mallory")
+		hand := v.stranger(t, ctx, "stranger", nil)
+		to := bob.Client.Address()
+
+		settled := payNow(t, ctx, alice, bob, 300)
+		waitStage(t, ctx, alice, settled, fastpay.StageFinalized)
+		lost, conflicting := mallory.sign(t, mallory.envelope(to, 1)), mallory.sign(t, mallory.envelope(alice.Client.Address(), 1))
+		hand.split(t, ctx, lost, conflicting)
+		findStage(t, ctx, alice, lost.ID(), fastpay.StageExpired)
+		fresh := payNow(t, ctx, alice, bob, 700)
+
+		for _, name := range []string{"bob", "olivia"} {
+			v.restart(t, name, vfs.NewCrashableMem())
+		}
+		late := v.Peer("bob")
+		require.NoError(t, late.Client.WaitReady(ctx))
+		requireStage(t, ctx, late, fresh, fastpay.StageCertified)
+		for _, p := range []*testnet.Peer{late, v.Peer("olivia")} {
+			waitStage(t, ctx, p, settled, fastpay.StageFinalized)
+			waitStage(t, ctx, p, lost.ID(), fastpay.StageExpired)
+			findStage(t, ctx, p, conflicting.ID(), fastpay.StageExpired)
+			waitBoard(t, ctx, p, "evidence", func(b *fastpay.Board) bool { return len(b.Evidence()) == 1 })
+		}
+		next := payNow(t, ctx, late, alice, 1500)
+		waitStage(t, ctx, alice, next, fastpay.StageFinalized)
+		v.requireAgreement(t, ctx, settled, fresh, next, lost.ID())
+		v.requireBalances(t, ctx, alice, map[string]uint64{"alice": 20 * testnet.Dollar, "bob": 0})
+		v.requireSound(t, mallory.address)
+	})
+}
+
+// A validator receives payments before their dependencies. It keeps them, fetches the missing predecessor or parent by
+// sync, and votes without another submission. It also fetches and votes for a payment that it knows only from another
+// validator's vote.
+func TestPaymentsInAnyOrder(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 14, func(cfg *testnet.Config) {
+			attacked(cfg)
+			cfg.Aggregators = 0
+		})
+		defer v.close(t)
+		require.NoError(t, v.Peer("mallory").Stop())
+		require.NoError(t, v.Peer("alice").Stop())
+		require.NoError(t, v.Peer("bob").Stop())
+		mallory, alice, bob := v.manualPayer(t, "mallory"), v.manualPayer(t, "alice"), v.manualPayer(t, "bob")
+		hand := v.stranger(t, ctx, "stranger", nil)
+		majority := []string{"edgar", "frank", "grace"}
+		voted := func(name string, tx *fastpay.Tx) func(*fastpay.Board) bool {
+			return func(b *fastpay.Board) bool {
+				_, ok := b.Certificate(tx.ID(), v.signer(name))
+				return ok
+			}
+		}
+
+		// Only Edgar receives the payment, and no peer gossips it.
+		one := mallory.sign(t, mallory.envelope(bob.address, 1))
+		hand.vote(t, ctx, "edgar", one)
+		waitBoard(t, ctx, v.Peer("edgar"), "dave's vote", voted("dave", one))
+		waitBoard(t, ctx, v.Peer("edgar"), "the quorum", func(b *fastpay.Board) bool { _, ok := b.QC(one.ID()); return ok })
+
+		// Dave is alone while the others certify the predecessor and the parent.
+		v.net.Partition([]string{"dave"}, majority)
+		first := alice.sign(t, alice.envelope(bob.address, 15))
+		second := bob.sign(t, func() fastpay.Envelope {
+			env := bob.envelope(mallory.address, 20)
+			env.Parents, env.ValidBefore = []fastpay.ID{first.ID()}, first.Envelope().ValidBefore
+			return env
+		}())
+		third := bob.sign(t, func() fastpay.Envelope {
+			env := bob.after(second, alice.address, 1)
+			env.Parents, env.ValidBefore = []fastpay.ID{one.ID()}, second.Envelope().ValidBefore
+			return env
+		}())
+		for _, tx := range []*fastpay.Tx{first, second, third} {
+			for _, name := range majority {
+				hand.vote(t, ctx, name, tx)
+			}
+			for _, name := range majority {
+				waitBoard(t, ctx, v.Peer(name), "the quorum", func(b *fastpay.Board) bool { _, ok := b.QC(tx.ID()); return ok })
+			}
+		}
+		require.True(t, hand.refused(t, ctx, "dave", fastpay.NonceSeqTooHigh, third).Retryable)
+		require.True(t, hand.refused(t, ctx, "dave", fastpay.MissingParentQC, second).Retryable)
+		v.net.Heal()
+		// The parent executes later, so Dave needs its QC to vote.
+		for _, tx := range []*fastpay.Tx{second, third} {
+			waitBoard(t, ctx, v.Peer("dave"), "its own vote", voted("dave", tx))
+		}
+		waitBoard(t, ctx, v.Peer("dave"), "the end", func(b *fastpay.Board) bool { return b.Stage(third.ID()) == fastpay.StageFinalized })
 		v.requireSound(t)
 	})
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package conformance_test
 
 import (
@@ -8,6 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/anvil"
+	"github.com/allegro-p2p/allegro/tempo/anvil/anviltest"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/devnode/devnodetest"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -17,11 +25,6 @@ import (
 	"github.com/ethereum/go-ethereum/rpc"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
-
-	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/devchain"
-	"github.com/allegro-p2p/allegro/tempo/devnode/devnodetest"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // finalityLag is how far the finalized block trails the latest. It is anvil's minimum.
@@ -41,11 +44,15 @@ type kind struct {
 	open      func(t *testing.T) (url string)
 }
 
-// kinds lists the chains on which every case runs. The build tag e2e adds the external programs.
+// kinds lists the chains on which every case runs.
 var kinds = []kind{
 	{name: "devchain", fork: "T4", open: openDevchain(devchain.T4, 0)},
 	{name: "devchain with fees", fork: "T4", fees: true, open: openDevchain(devchain.T4, 20_000_000_000)},
 	{name: "devchain of today", fork: "T12", fees: true, contracts: true, open: openDevchain(devchain.T12, 0)}, // anvil supports hardforks only up to T4
+	{name: "anvil T0", fork: "T0", open: openAnvil(anvil.Options{})},
+	{name: "anvil T4", fork: "T4", contracts: true, open: openAnvil(anvil.Options{Hardfork: "t4"})},
+	{name: "anvil with its own fees and order", fork: "T0", fees: true, open: openAnvil(anvil.Options{OwnFees: true})},
+	{name: "Tempo's own node", fork: "T12", fees: true, contracts: true, live: true, open: openTempo},
 }
 
 // openDevchain starts a devchain behind a socket.
@@ -101,7 +108,7 @@ func everywhere(t *testing.T, run func(t *testing.T, c *chain)) { among(t, kinds
 
 // among runs a case on the given kinds of chain.
 func among(t *testing.T, some []kind, run func(t *testing.T, c *chain)) {
-	require.NotEmpty(t, some, "no such chain: a case that requires anvil belongs behind the build tag e2e")
+	require.NotEmpty(t, some, "no such chain")
 	for _, k := range some {
 		if k.live && !devnodetest.Found() {
 			continue // TestTempo reports the skip
@@ -342,3 +349,16 @@ func (c *chain) view(to common.Address, input []byte) []byte {
 	require.NoError(c.t, err)
 	return out
 }
+
+// TestTempo reports a missing Tempo node once, as a skip, for all cases.
+func TestTempo(t *testing.T) { devnodetest.Path(t) }
+
+func openAnvil(opts anvil.Options) func(*testing.T) string {
+	return func(t *testing.T) string {
+		opts.GenesisTime = genesisTime
+		return anviltest.Start(t, opts).URL()
+	}
+}
+
+// openTempo starts Tempo's own node, with enough time between blocks to submit several transactions.
+func openTempo(t *testing.T) string { return devnodetest.Start(t, 500*time.Millisecond) }

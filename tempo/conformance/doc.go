@@ -3,9 +3,9 @@
 // embedded chain also apply to the independent implementations. Any difference that is not listed below is a bug in
 // devchain.
 //
-// The suite reads and submits through package tempo where possible, and through go-ethereum's clients otherwise. By
-// default it runs only on devchain. The build tag e2e adds anvil, which is then required (see package anvil), and
-// Tempo's own node, which is in no package registry and is skipped if it is missing (see package devnode).
+// The suite reads and submits through package tempo where possible, and through go-ethereum's clients otherwise. It
+// requires the build tag e2e and anvil (see package anvil). Tempo's own node is in no package registry, and is skipped
+// if it is missing (see package devnode).
 //
 // Tempo's own node is a live chain: it produces blocks automatically in real time, and accounts can be funded only by
 // transfers. Cases that set the chain's time or storage are skipped there.

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package conformance_test
 
 import (
@@ -5,18 +7,18 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/ethereum/go-ethereum"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/core/vm"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/ethclient"
 	"github.com/stretchr/testify/require"
-
-	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
-	"github.com/allegro-p2p/allegro/tempo/vault"
 )
 
 // reverts requires that a call of the vault reverts with the named error. loss describes the damage if it did not.
@@ -209,5 +211,16 @@ func TestVaultBacking(t *testing.T) {
 		s.reverts("Short", s.carol, vault.EncodeDeposit(tempo.PathUSD, big.NewInt(1)), "Carol would pay for the exits of others")
 		s.set(tempo.PathUSD, balanceSlot(s.address), dollars(21))
 		require.NoError(t, pays(s.bob.address), "a surplus is not a fault")
+	})
+}
+
+// An account with an EIP-7702 delegation has a key, so only it can request its exit. The embedded chain has no such
+// accounts.
+func TestVaultExitOfADelegation(t *testing.T) {
+	inEmptyVaults(t, named("anvil T4"), vaultVersions, func(t *testing.T, s *vaultFixture) {
+		s.deposit(s.alice, dollars(15))
+		s.do(nil, "anvil_setCode", s.alice.address, hexutil.Bytes(types.AddressToDelegation(s.address)))
+		s.mine()
+		s.reverts("NotOwner", s.bob, s.requestExit(s.alice).Input, "anybody could stop Alice from paying")
 	})
 }
