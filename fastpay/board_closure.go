@@ -3,8 +3,6 @@ package fastpay
 import (
 	"math"
 	"slices"
-
-	"github.com/ethereum/go-ethereum/common"
 )
 
 // PendingClosure returns the payments that the chain must execute for a payment, in execution order and with the payment
@@ -266,90 +264,6 @@ func (b *Board) dead(id ID) bool {
 		}
 		id = below
 	}
-}
-
-// Lack lists the evidence that a peer must fetch before it knows all dependencies of a payment.
-type Lack struct {
-	// Lanes maps the id of each lane with missing payments to the first slot to fetch.
-	Lanes map[common.Hash]uint64
-	IDs   []ID // payments that are missing, or whose QC is
-	// Unread is set if a lane's nonce or balance must first be read from the chain node.
-	Unread bool
-}
-
-// None reports whether nothing is missing.
-func (l Lack) None() bool { return !l.Unread && len(l.Lanes)+len(l.IDs) == 0 }
-
-// maxLack bounds the payments that Lack visits.
-const maxLack = 256
-
-// Lack returns the missing dependencies of a payment: the parts that make [Board.PendingClosure] or
-// [Board.CoveredClosure] report false.
-func (b *Board) Lack(id ID) Lack {
-	lack := Lack{Lanes: make(map[common.Hash]uint64)}
-	todo, seen := []ID{id}, make(map[ID]bool)
-	unread := false
-	if c := b.payeeClosure(id, maxLack); c.cover != nil {
-		_, complete := c.of(id)
-		unread = complete && c.cover.unread
-		if !complete || unread {
-			todo = append(todo, c.cover.missing...)
-		}
-	}
-	for len(todo) > 0 && len(seen) < maxLack {
-		id := todo[len(todo)-1]
-		todo = todo[:len(todo)-1]
-		if seen[id] {
-			continue
-		}
-		seen[id] = true
-		rec, held := b.records[id]
-		if !held || !rec.settlesAlone() && !rec.slotUsed() {
-			lack.IDs = append(lack.IDs, id)
-		}
-		if !held || rec.slotUsed() {
-			continue
-		}
-		below, pending := b.pendingBelow(rec)
-		if pending && b.records[below] != nil {
-			todo = append(todo, below)
-		} else if pending && rec.lane.unread() {
-			lack.Unread = true
-		} else if pending {
-			lack.Lanes[rec.lane.id] = rec.lane.firstMissing(rec.lane.nonce, rec.tx.env.Seq-1)
-		}
-		for _, cited := range b.citations(rec, !pending) {
-			q, state := b.citation(cited, rec)
-			if state == citationUnresolved && !rec.funded && q != nil && q.settlesAlone() {
-				lack.IDs = append(lack.IDs, cited) // a credit needs its own QC
-			}
-			if state == citationPending || state == citationUnresolved && !rec.funded {
-				todo = append(todo, cited)
-			}
-		}
-	}
-	lack.Unread = lack.Unread || unread && lack.None() // payments are fetched while the balances are read
-	return lack
-}
-
-// FirstMissing returns the lowest slot of a lane between from and last for which no payment is stored. If every slot
-// has one, it returns last, because the stored payment there is not the one that is needed.
-func (b *Board) FirstMissing(lane common.Hash, from, last uint64) uint64 {
-	if l, ok := b.lanes[lane]; ok {
-		return l.firstMissing(from, last)
-	}
-	return min(from, last)
-}
-
-func (l *laneRecords) firstMissing(from, last uint64) uint64 {
-	first, _ := l.find(from)
-	for _, s := range l.slots[first:] {
-		if from >= last || s.seq != from || len(s.records) == 0 {
-			break
-		}
-		from++
-	}
-	return min(from, last)
 }
 
 // Unfunded reports whether a payment of a closure has a parent or predecessor that failed or expired. A failed parent
