@@ -226,6 +226,7 @@ func (b *Board) finalize() {
 // finalizeSlot marks the payments of a slot as final. It drops the outcome of the previous slot if that has no
 // payments.
 func (b *Board) finalizeSlot(lane *laneRecords, seq uint64) {
+	lane.finalNonce = max(lane.finalNonce, seq+1)
 	for _, rec := range lane.at(seq) {
 		b.finalizeRecord(rec)
 	}
@@ -413,6 +414,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	}
 	b.chain.updates++
 	b.raiseNonce(lane, nonce)
+	lane.finalNonce = max(lane.finalNonce, nonce)
 	before := lane.readAt
 	if b.chain.following && at.Number >= max(lane.readAt.Number, lane.since, b.chain.since) {
 		lane.readAt = at

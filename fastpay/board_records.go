@@ -153,6 +153,7 @@ type laneRecords struct {
 	id         common.Hash
 	slots      []slot // ascending; each has payments or an outcome
 	nonce      uint64 // as last read or seen
+	finalNonce uint64 // a lower bound for the nonce at the finalized block
 	readAt     Block  // the block at which nonce was last read; zero if it was never read, or only too early
 	missed     uint64 // the newest block that used the lane with an unknown outcome
 	since      uint64 // the finalized block when the first payment arrived; later outcomes are recorded

@@ -100,7 +100,7 @@ func (c *Chain) TransactRecorded(ctx context.Context, by Payer, gas uint64, reco
 }
 
 // Await waits until a block includes a transaction or it has expired, and returns the errors of [Chain.Transact]. The
-// error wraps [ErrUnavailable] if the node has pruned the receipts that would tell.
+// error wraps [ErrUnavailable] if the node has pruned the receipts that it requires.
 func (c *Chain) Await(ctx context.Context, p Pending) error {
 	err := c.waitIncluded(ctx, p.Hash, p.Expiry)
 	if !errors.Is(err, ErrNotIncluded) {

@@ -3,6 +3,8 @@ package replica
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -56,16 +58,18 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 		if err := limit.Wait(ctx); err != nil {
 			return err
 		}
-		if err := r.complete(ctx, network, id); err != nil && ctx.Err() == nil {
+		if err := r.complete(ctx, network, id, (*fastpay.Board).Lack); err != nil && ctx.Err() == nil {
 			logger.Debugw("fetching a payment's dependencies", "tx", id, "error", err)
 		}
 	}
 }
 
-func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) error {
+// complete fetches the evidence that lackOf lists for a payment, until nothing is missing or no validator has the rest.
+func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, lackOf func(*fastpay.Board, fastpay.ID) fastpay.Lack) error {
+	var fetched fastpay.Lack
 	for range completionRounds {
 		var lack fastpay.Lack
-		r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
+		r.Read(func(b *fastpay.Board) { lack = lackOf(b, id) })
 		if lack.Unread {
 			r.AskNode()
 			if err := wake.Sleep(ctx, completionPause); err != nil {
@@ -73,6 +77,10 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) 
 			}
 			continue
 		}
+		if lack.None() || slices.Equal(lack.IDs, fetched.IDs) && maps.Equal(lack.Lanes, fetched.Lanes) {
+			return nil
+		}
+		fetched = lack
 		var errs []error
 		for lane, from := range lack.Lanes {
 			errs = append(errs, r.FetchLane(ctx, network, lane, from))
@@ -80,7 +88,7 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) 
 		if len(lack.IDs) > 0 {
 			errs = append(errs, r.Refresh(ctx, network, lack.IDs[:min(len(lack.IDs), p2p.MaxSyncItems)]))
 		}
-		if err := errors.Join(errs...); err != nil || lack.None() {
+		if err := errors.Join(errs...); err != nil {
 			return err
 		}
 	}
@@ -96,14 +104,12 @@ func (r *Replica) CompleteCredits(ctx context.Context, network Network, account 
 	var ids []fastpay.ID
 	r.Read(func(b *fastpay.Board) {
 		for _, id := range b.Account(account, maxCredits) {
-			tx, _ := b.Tx(id)
-			if tx.Recipient() != account || !b.Proved(id) {
-				continue
-			}
-			if _, whole := b.PendingClosure(id); !whole {
+			if tx, _ := b.Tx(id); tx.Recipient() == account && b.Proved(id) && !b.CreditLack(id).None() {
 				ids = append(ids, id)
 			}
 		}
 	})
-	return errors.Join(parallel(len(ids), func(i int) error { return r.complete(ctx, network, ids[i]) })...)
+	return errors.Join(parallel(len(ids), func(i int) error {
+		return r.complete(ctx, network, ids[i], (*fastpay.Board).CreditLack)
+	})...)
 }
