@@ -74,11 +74,7 @@ func (t *batch) update(f paymentState) error {
 // consider decides on a payment that is not an order yet.
 func (t *batch) consider(f paymentState) error {
 	b := t.book
-	_, known, err := b.get(f.id)
-	if err == nil && !known {
-		known, err = t.joinTransferOrder(f.tx)
-	}
-	if err != nil || known {
+	if known, err := t.hasOrder(f.tx); err != nil || known {
 		delete(b.waiting, f.id)
 		delete(b.outOfOrder, f.id)
 		return err // its order is closed
@@ -105,7 +101,7 @@ func (t *batch) consider(f paymentState) error {
 			if d.Limited && f.payment.Unshared && b.cfg.Share != nil {
 				b.cfg.Share(f.id)
 			}
-			w.decision = d
+			w.decision, w.unshared = d, f.payment.Unshared
 			b.waiting[f.id] = w
 		}
 		return nil
@@ -121,6 +117,16 @@ func (t *batch) consider(f paymentState) error {
 		o.QC = f.qc.Encode()
 	}
 	return t.accept(o, f)
+}
+
+// hasOrder reports whether a payment or its transfer has already become an order.
+func (t *batch) hasOrder(tx *fastpay.Tx) (bool, error) {
+	if b := t.book; b.waiting[tx.ID()] == nil {
+		if data, err := b.cfg.Store.Get(orderKey(tx.ID())); err != nil || data != nil {
+			return data != nil, err
+		}
+	}
+	return t.joinTransferOrder(tx)
 }
 
 // accept adds a new order to the book.
@@ -155,7 +161,7 @@ const proofWait = 30 * time.Second
 // proofTimedOut reports whether a payment has been final without a QC for proofWait.
 func (w *waiting) proofTimedOut(f paymentState, now time.Time) bool {
 	switch {
-	case f.qc != nil || f.payment.Stage != fastpay.StageFinalized:
+	case f.payment.Proved || f.payment.Stage != fastpay.StageFinalized:
 		w.unproved = time.Time{}
 		return false
 	case w.unproved.IsZero():

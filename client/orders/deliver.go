@@ -160,6 +160,9 @@ func (t *dispatcher) start(ctx context.Context) (next time.Duration) {
 	if t.all.failures > 0 {
 		limit, wait = 1, t.all.until.Sub(now)
 	}
+	if len(t.busy) >= limit {
+		return 0 // without sorting the queues
+	}
 	for _, due := range t.book.due(now, t.busy, t.backoffs, &next) {
 		if len(t.busy) >= limit {
 			break // the next result frees a slot
@@ -223,17 +226,30 @@ func (b *Book) due(now time.Time, busy map[queueKey]bool, backoffs map[queueKey]
 
 // deliver attempts one message and returns r with the outcome.
 func (b *Book) deliver(ctx context.Context, to Deliverer, r result) result {
-	o, known, err := b.Show(r.m.id)
-	at := slices.IndexFunc(o.Messages, func(x Message) bool { return x.Kind == r.m.kind })
-	switch {
-	case err != nil:
-		r.storeErr = err
-	case !known || at < 0:
-		r.storeErr = fmt.Errorf("store is damaged: undelivered message %s is missing", MessageID(r.m.id, r.m.kind))
-	default:
-		r.err = to.Deliver(ctx, r.m.id, o.Messages[at])
+	var m Message
+	if m, r.storeErr = b.queuedMessage(r.m.messageKey); r.storeErr == nil {
+		r.err = to.Deliver(ctx, r.m.id, m)
 	}
 	return r
+}
+
+// queuedMessage returns a copy of an undelivered message.
+func (b *Book) queuedMessage(key messageKey) (Message, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	s, _, err := b.stored(key.id)
+	if err != nil {
+		return Message{}, err
+	}
+	if s != nil {
+		for _, m := range b.view(key.id, s).Messages {
+			if tried := b.failures[key]; m.Kind == key.kind {
+				m.Body, m.Attempts, m.Problem = slices.Clone(m.Body), tried.attempts, tried.problem
+				return m, nil
+			}
+		}
+	}
+	return Message{}, fmt.Errorf("store is damaged: undelivered message %s is missing", MessageID(key.id, key.kind))
 }
 
 // handleResult records the outcome of an attempt. Errors come from the store or from ctx.

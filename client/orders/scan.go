@@ -17,7 +17,7 @@ type paymentState struct {
 	id      fastpay.ID
 	payee   common.Address
 	tx      *fastpay.Tx // nil for a transfer
-	qc      *fastpay.QC // nil if the wallet has none
+	qc      *fastpay.QC // nil if the wallet has none, or no message can be due
 	payment acceptance.Payment
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
@@ -155,10 +155,11 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behi
 	})
 }
 
-// limited returns the payments that wait for a limit.
+// limited returns the payments that wait for a limit. It omits those that are not shared yet, which are numerous under
+// load: no limit matters until the Board reports that change.
 func (b *Book) limited() (ids []fastpay.ID) {
 	for id, w := range b.waiting {
-		if w.decision.Limited {
+		if w.decision.Limited && !w.unshared {
 			ids = append(ids, id)
 		}
 	}
@@ -203,34 +204,45 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 			InVault: b.inVault, Payout: env.Payout, MinSettle: time.Duration(board.Rules().MinSettle()) * time.Second,
 		},
 	}
-	o := b.open[f.id]
-	if o == nil && b.mayAccept(f.payment.Stage) || o != nil && f.payment.Stage.Terminal() { // a message will include the QC
-		f.qc = b.proofOf(board, f.id)
-	}
-	f.payment.Proved = f.qc != nil
-	if o == nil && f.payment.Stage.Executed() {
-		outcome, _ := board.Outcome(f.id)
-		f.executed = outcome.BlockTime
-	}
-	if f.payment.Stage != fastpay.StageCertified && f.payment.Stage != fastpay.StageQueuedOnchain {
+	stage := f.payment.Stage
+	if b.open[f.id] != nil {
+		if stage.Terminal() {
+			f.qc = b.proofOf(board, f.id)
+		}
 		return f
 	}
-	if o != nil || !b.certified {
-		return f // its ancestors do not matter: it is already accepted, or waits for a block
+	f.payment.Proved = board.Proved(f.id)
+	switch {
+	case stage.Executed():
+		outcome, _ := board.Outcome(f.id)
+		f.executed = outcome.BlockTime
+	case b.certified && (stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain):
+		b.readClosure(board, &f)
+	}
+	// Assembling a QC is costly. The outstanding amounts and the capacity, which are added later, can only forbid acceptance.
+	if f.payment.Proved && b.cfg.Policy.Decide(f.payment, acceptance.Outstanding{}).Accepted {
+		f.qc = b.proofOf(board, f.id)
+	}
+	return f
+}
+
+// readClosure adds the facts that a decision at CERTIFIED requires, or starts to fetch the missing payments.
+func (b *Book) readClosure(board *fastpay.Board, f *paymentState) {
+	// The last vote usually follows the QC at once. Until then, walking the closure is useful only to start fetches, and
+	// the successor of an accepted payment needs none.
+	if env := f.tx.Envelope(); !board.Shared(f.id) && len(env.Parents) == 0 && b.open[env.Prev] != nil {
+		f.payment.Complete, f.payment.Unshared = true, true
+		return
 	}
 	order, complete := f.payment.ReadClosure(board, f.id, maxClosure)
 	if !complete {
 		b.fetcher.Complete(f.id)
-		return f
+		return
 	}
 	f.closure = len(order)
 	// A halted node reports an old time, and the local clock may be wrong, so use the smaller margin.
-	f.payment.Margin -= max(0, b.cfg.Now().Sub(time.Unix(int64(latest.Time), 0)))
-	return f
+	f.payment.Margin -= max(0, b.cfg.Now().Sub(time.Unix(int64(f.time), 0)))
 }
-
-// mayAccept reports whether the policy can accept a payment in a stage.
-func (b *Book) mayAccept(s fastpay.Stage) bool { return b.certified || s.Executed() }
 
 // maxClosure bounds the closure that a decision at CERTIFIED examines. A payment with a larger one waits for a block.
 const maxClosure = 256

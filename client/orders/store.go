@@ -83,7 +83,7 @@ func (c changes) put(id fastpay.ID, s *storedOrder) error {
 	if err != nil {
 		return fmt.Errorf("writing order %s: %w", id, err)
 	}
-	c.set(orderKey(id), data)
+	c[string(orderKey(id))] = data
 	return nil
 }
 
