@@ -174,7 +174,7 @@ func (b *partialTree) root() common.Hash { return (*b)[len(*b)-1][0].hash }
 
 // path returns the siblings from one of the tree's leaves up to the root.
 func (b *partialTree) path(index int) []common.Hash {
-	path := []common.Hash{}
+	path := make([]common.Hash, 0, len(*b)-1)
 	for _, level := range (*b)[:len(*b)-1] {
 		i := sort.Search(len(level), func(i int) bool { return level[i].index >= index^1 })
 		if i < len(level) && level[i].index == index^1 {

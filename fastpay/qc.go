@@ -163,7 +163,7 @@ func (q *QC) Weight() uint64 { return q.weight }
 
 // Encode returns the canonical bytes.
 func (q *QC) Encode() []byte {
-	var certificates []byte
+	certificates := make([]byte, 0, 2048) // on the stack, and enough for a small committee
 	for _, c := range q.certificates {
 		certificates = c.body.appendTo(certificates)
 	}

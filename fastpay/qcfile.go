@@ -83,7 +83,7 @@ func (q *QC) View() QCView {
 	return v
 }
 
-func hexOf(b []byte) string { return fmt.Sprintf("0x%x", b) }
+func hexOf(b []byte) string { return "0x" + common.Bytes2Hex(b) }
 
 // File returns the QC in its file format.
 func (q *QC) File() QCFile {

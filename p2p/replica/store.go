@@ -3,8 +3,10 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -120,6 +122,9 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 		// A payment is about 1 KB, so 16 MiB hold a burst without a stall. A restart replays them in well under a
 		// second.
 		MemTableSize: 16 << 20,
+		// Pebble deducts its memory tables, usually two, from the cache. The rest holds the indexes and filters, which every
+		// lookup would otherwise read from the files.
+		CacheSize: 64 << 20,
 		// Most lookups of a new payment find nothing. The other levels inherit the filter.
 		Levels: [7]pebble.LevelOptions{{FilterPolicy: bloom.FilterPolicy(10)}},
 	})
@@ -356,11 +361,18 @@ func (s *Store) onBackgroundDone(err error) {
 
 // Put atomically stores the values and deletes the keys whose value is nil. sync is as for [Store.Commit].
 func (s *Store) Put(values map[string][]byte, sync bool) error {
-	w := s.NewWrite()
+	const overhead = 16 // of the batch, and of each record
+	size := overhead
 	for key, value := range values {
-		err := w.Set([]byte(key), value)
-		if value == nil {
+		size += overhead + len(key) + len(value)
+	}
+	w := &Write{s.db.NewBatchWithSize(size)}
+	for _, key := range slices.Sorted(maps.Keys(values)) { // Pebble inserts ascending keys faster
+		var err error
+		if value := values[key]; value == nil {
 			err = w.Delete([]byte(key))
+		} else {
+			err = w.Set([]byte(key), value)
 		}
 		if err != nil {
 			return err
