@@ -28,7 +28,8 @@ var settlement = []mutant{
 
 	decision("closure-certified", "4.7: nothing is sent while a predecessor is unknown or uncertified",
 		boardClosure.before("pendingPath", "rec, held :=",
-			"if r := b.records[id]; len(path) > 0 && (r == nil || !r.certified) { return path, true, true }")),
+			"if r := b.records[id]; len(path) > 0 && (r == nil || !r.certified) { return path, true, true }"),
+		boardClosure.replace("add", "c.cover == nil", "c.cover == nil && c.board.records[below] != nil")),
 	decision("closure-credits", "4.7: a payment is sent after its credits",
 		boardClosure.first("addCredits", "return true"), boardClosure.first("awaitsCredit", "return false")),
 	decision("closure-carried", "4.7: a closure has the credits that executed predecessors cite",

@@ -38,12 +38,13 @@ import (
 )
 
 var (
-	list    = flag.Bool("list", false, "list the mutants and exit")
-	only    = flag.String("only", "", "use only this `tool`, search or simulator, and the mutants that it can catch")
-	first   = flag.Int("first", 0, "the simulator's first `seed`")
-	seeds   = flag.Int("seeds", 3000, "number of seeds that the simulator tries")
-	timeout = flag.Duration("timeout", 10*time.Minute, "time limit of each run of a tool")
-	verbose = flag.Bool("v", false, "also print the output of the tool that catches a mutant")
+	list      = flag.Bool("list", false, "list the mutants and exit")
+	only      = flag.String("only", "", "use only this `tool`, search or simulator, and the mutants that it can catch")
+	first     = flag.Int("first", 0, "the simulator's first `seed`")
+	seeds     = flag.Int("seeds", 3000, "number of seeds that the simulator tries")
+	knownFile = flag.String("known", "", "first try the seeds in this `file`, and record the seeds that catch mutants in it")
+	timeout   = flag.Duration("timeout", 10*time.Minute, "time limit of each run of a tool")
+	verbose   = flag.Bool("v", false, "also print the output of the tool that catches a mutant")
 )
 
 func main() {
@@ -61,7 +62,11 @@ func run(ctx context.Context) (err error) {
 	if *seeds < 1 || *first < 0 {
 		return errors.New("-seeds must be at least 1, and -first at least 0")
 	}
-	mutants, jobs, err := plan(flag.Args(), *only, newSearch(*timeout), newSimulator(*first, *seeds, *timeout))
+	known, err := readKnownSeeds(*knownFile)
+	if err != nil {
+		return err
+	}
+	mutants, jobs, err := plan(flag.Args(), *only, newSearch(*timeout), newSimulator(*first, *seeds, *timeout, known.trials()...))
 	if err != nil {
 		return err
 	}
@@ -80,7 +85,7 @@ func run(ctx context.Context) (err error) {
 	if err := build(ctx, jobs, tmp); err != nil {
 		return err
 	}
-	return checkAll(ctx, os.Stdout, mutants, jobs)
+	return checkAll(ctx, os.Stdout, mutants, jobs, known)
 }
 
 // nameWidth is the width of the column of names.
@@ -146,7 +151,7 @@ func build(ctx context.Context, jobs []job, tmp string) error {
 }
 
 // checkAll runs the jobs, and reports each mutant to w. It returns an error unless all are caught.
-func checkAll(ctx context.Context, w io.Writer, mutants []mutant, jobs []job) error {
+func checkAll(ctx context.Context, w io.Writer, mutants []mutant, jobs []job, known *knownSeeds) error {
 	report := func(name, outcome, output string) error {
 		m := mutants[slices.IndexFunc(mutants, func(m mutant) bool { return m.name == name })]
 		text := fmt.Sprintf("%-*s [%s] %s\n", nameWidth, m.name, m.rule, outcome)
@@ -156,11 +161,11 @@ func checkAll(ctx context.Context, w io.Writer, mutants []mutant, jobs []job) er
 		_, err := io.WriteString(w, text)
 		return err
 	}
-	s := newSieve(runtime.GOMAXPROCS(0), func(name string, r result) error {
+	s := newSieve(runtime.GOMAXPROCS(0), func(name string, t trial, r result) error {
 		if !*verbose {
 			r.output = ""
 		}
-		return report(name, "caught by the "+r.reason, r.output)
+		return errors.Join(report(name, "caught by the "+r.reason, r.output), known.record(name, t.seed))
 	})
 	for _, j := range jobs {
 		trials, err := j.trials(ctx, j.tool)

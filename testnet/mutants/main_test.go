@@ -38,14 +38,16 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// script returns a job for mutants whose trials are shell scripts. In them, "on NAME" applies an active mutant.
+// shellFunctions let a script act like the simulator: "on NAME" applies an active mutant, and "fail CHECK" fails a check.
+const shellFunctions = `on() { case ,$ALLEGRO_MUTANT, in *,$1,*) echo "` + effectPrefix + `$1";; *) false;; esac; }
+	fail() { echo "seed 0 failed the check \"$1\": details"; exit 1; };`
+
+// script returns a job for mutants whose trials are shell scripts.
 func script(mutants []mutant, texts ...string) job {
 	j := job{tool: newSimulator(0, 0, time.Minute)}
 	j.binary, j.trials = "sh", func(context.Context, *tool) (trials []trial, _ error) {
 		for i, text := range texts {
-			functions := `on() { case ,$ALLEGRO_MUTANT, in *,$1,*) echo "` + effectPrefix + `$1";; *) false;; esac; }
-				fail() { echo "seed 0 failed the check \"$1\": details"; exit 1; };`
-			trials = append(trials, trial{fmt.Sprint("trial ", i), []string{"-c", functions + text + "; true"}})
+			trials = append(trials, trial{name: fmt.Sprint("trial ", i), args: []string{"-c", shellFunctions + text + "; true"}})
 		}
 		return trials, nil
 	}
@@ -65,7 +67,7 @@ func TestOnlyAFailedCheckCatches(t *testing.T) {
 		"on c; on a && fail first; on b && fail second",
 		"on c; on d && on e && fail together",
 		"on f && echo broken && exit 3",
-	)})
+	)}, new(knownSeeds))
 	require.EqualError(t, err, "5 of 7 were not caught: c d e f g")
 	for _, line := range []string{
 		"[rule a] caught by the simulator: \"first\" in trial 0\n",
@@ -83,7 +85,7 @@ func TestATrialThatAlwaysFailsCatchesNothing(t *testing.T) {
 	mutants := []mutant{behavior("a", "rule")}
 	for _, text := range []string{"fail always", "on a; fail always"} {
 		var out strings.Builder
-		require.ErrorContains(t, checkAll(t.Context(), &out, mutants, []job{script(mutants, text)}), "fails without a mutant")
+		require.ErrorContains(t, checkAll(t.Context(), &out, mutants, []job{script(mutants, text)}, new(knownSeeds)), "fails without a mutant")
 		require.NotContains(t, out.String(), "caught")
 	}
 }
@@ -91,7 +93,7 @@ func TestATrialThatAlwaysFailsCatchesNothing(t *testing.T) {
 func TestTimeoutDecidesNothing(t *testing.T) {
 	j := script(nil)
 	j.timeout = 10 * time.Millisecond
-	r := j.run(t.Context(), trial{"a trial", []string{"-c", "exec sleep 60"}}, nil)
+	r := j.run(t.Context(), trial{name: "a trial", args: []string{"-c", "exec sleep 60"}}, nil)
 	require.Equal(t, undecided, r.verdict)
 	require.Contains(t, r.reason, "timed out after 10ms")
 }

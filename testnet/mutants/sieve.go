@@ -15,20 +15,21 @@ import (
 type sieve struct {
 	workers int
 	// report is called for each caught mutant, by one goroutine at a time.
-	report func(name string, r result) error
+	report func(name string, t trial, r result) error
 
 	mu       sync.Mutex // guards the fields below
 	caught   map[string]bool
 	effects  map[string]int    // the number of trials in which a mutant has changed what the product did
 	problems map[string]result // the last run of a mutant alone that was undecided
 	broken   map[string]error  // by the name of a trial that fails without a mutant
+	passed   map[string]int    // runs without a mutant, by the name of the trial
 }
 
-func newSieve(workers int, report func(string, result) error) *sieve {
+func newSieve(workers int, report func(string, trial, result) error) *sieve {
 	return &sieve{
 		workers: workers, report: report,
 		caught: make(map[string]bool), effects: make(map[string]int), problems: make(map[string]result),
-		broken: make(map[string]error),
+		broken: make(map[string]error), passed: make(map[string]int),
 	}
 }
 
@@ -62,7 +63,6 @@ func (s *sieve) sift(ctx context.Context, run runner, trials []trial, mutants []
 
 // try runs a trial with a group of mutants. While it fails, try finds one culprit by bisection and removes it.
 func (s *sieve) try(t trial, group []string, run func([]string) (result, error)) error {
-	var baselines int
 	for group = s.remaining(t, group); len(group) > 0; group = s.remaining(t, group) {
 		suspects, tried := group, group
 		for {
@@ -78,7 +78,7 @@ func (s *sieve) try(t trial, group []string, run func([]string) (result, error))
 			case len(tried) > 1:
 				suspects = without(tried, without(tried, r.effective))
 			default:
-				if err := s.confirm(t, tried[0], r, &baselines, run); err != nil {
+				if err := s.confirm(t, tried[0], r, run); err != nil {
 					return err
 				}
 				group, suspects = without(group, tried), nil
@@ -117,9 +117,12 @@ func (s *sieve) likelierHalf(suspects []string) []string {
 // baselineRuns is how often a trial must pass without a mutant. The simulator's runs of one seed differ.
 const baselineRuns = 2
 
-// confirm records a trial that has failed with one mutant. baselines counts its runs without any.
-func (s *sieve) confirm(t trial, name string, r result, baselines *int, run func([]string) (result, error)) error {
-	for ; *baselines < baselineRuns; *baselines++ {
+// confirm records a trial that has failed with one mutant.
+func (s *sieve) confirm(t trial, name string, r result, run func([]string) (result, error)) error {
+	s.mu.Lock()
+	passed := s.passed[t.name]
+	s.mu.Unlock()
+	for ; passed < baselineRuns; passed++ {
 		baseline, err := run(nil)
 		if err != nil {
 			return err
@@ -131,6 +134,7 @@ func (s *sieve) confirm(t trial, name string, r result, baselines *int, run func
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.passed[t.name] = passed
 	if r.verdict == undecided {
 		s.problems[name] = r
 	}
@@ -138,7 +142,7 @@ func (s *sieve) confirm(t trial, name string, r result, baselines *int, run func
 		return nil
 	}
 	s.caught[name] = true
-	return s.report(name, r)
+	return s.report(name, t, r)
 }
 
 // discard ends a trial that fails without a mutant, and would thus seem to catch all of them.
@@ -156,5 +160,7 @@ func baselineFailure(t trial, r result) error {
 func (s *sieve) remaining(t trial, mutants []string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(mutants), func(name string) bool { return s.caught[name] || s.broken[t.name] != nil })
+	return slices.DeleteFunc(slices.Clone(mutants), func(name string) bool {
+		return s.caught[name] || s.broken[t.name] != nil || t.only != "" && t.only != name
+	})
 }

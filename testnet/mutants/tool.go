@@ -30,6 +30,8 @@ type tool struct {
 type trial struct {
 	name string
 	args []string
+	seed string // empty for a universe
+	only string // the one mutant to try, or empty for all
 }
 
 // newSearch returns the exhaustive search. It prints the violation, the steps that lead to it, and the universe.
@@ -41,23 +43,28 @@ func newSearch(timeout time.Duration) *tool {
 // universes runs the search without a mutant to list its universes. Its scripted attacks are left out, because a mutant
 // must be caught without a scenario that was written for it.
 func universes(ctx context.Context, search *tool) (trials []trial, err error) {
-	all := trial{"the search", []string{"-test.run", "^Test(Random)?Universes$", "-test.v"}}
+	all := trial{name: "the search", args: []string{"-test.run", "^Test(Random)?Universes$", "-test.v"}}
 	r := search.run(ctx, all, nil)
 	if r.verdict != survived {
 		return nil, baselineFailure(all, r)
 	}
 	for _, m := range regexp.MustCompile(`(?m)^=== RUN +(\w+)/(.+)`).FindAllStringSubmatch(r.output, -1) {
-		trials = append(trials, trial{"universe " + m[2], []string{"-test.run", "^" + m[1] + "$/^" + regexp.QuoteMeta(m[2]) + "$"}})
+		trials = append(trials, trial{name: "universe " + m[2], args: []string{"-test.run", "^" + m[1] + "$/^" + regexp.QuoteMeta(m[2]) + "$"}})
 	}
 	return trials, nil
 }
 
-func newSimulator(first, count int, timeout time.Duration) *tool {
-	seeds := func(context.Context, *tool) (trials []trial, _ error) {
+func seedTrial(name, seed string) trial {
+	return trial{name: name, seed: seed, args: []string{"-test.run", "^TestSeeds$", "-seeds", seed, "-shrink=false"}}
+}
+
+// newSimulator returns the simulator, which runs the known trials and then a range of seeds.
+func newSimulator(first, count int, timeout time.Duration, known ...trial) *tool {
+	seeds := func(context.Context, *tool) ([]trial, error) {
+		trials := slices.Clone(known)
 		for i := range count {
 			seed := strconv.Itoa(first + i)
-			name := fmt.Sprintf("seed %s, after %d seeds", seed, i+1)
-			trials = append(trials, trial{name, []string{"-test.run", "^TestSeeds$", "-seeds", seed, "-shrink=false"}})
+			trials = append(trials, seedTrial(fmt.Sprintf("seed %s, after %d seeds", seed, i+1), seed))
 		}
 		return trials, nil
 	}
