@@ -71,6 +71,11 @@ func TestPayeeAcceptsWithOneOfFourDown(t *testing.T) {
 		for range 3 {
 			require.True(t, acceptsWithin(t, bob, pay(t, ctx, alice, bob, 1), time.Second))
 		}
+		// Bob lacks the second payment, so sharing the third does not share the first.
+		first := pay(t, ctx, alice, bob, 1)
+		pay(t, ctx, alice, s.Peer("carol"), 1)
+		pay(t, ctx, alice, bob, 1)
+		require.True(t, acceptsWithin(t, bob, first, time.Second))
 	})
 }
 

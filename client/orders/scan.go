@@ -73,7 +73,7 @@ func (b *Book) scan() (result scanResult) {
 		if b.stale {
 			result.wait = recheckInterval - now.Sub(b.rechecked)
 			if result.wait <= 0 {
-				ids = append(ids, b.limited()...)
+				ids = append(ids, b.retryLimited()...)
 				result.wait, b.stale, b.rechecked = 0, false, now
 			}
 		}
@@ -155,12 +155,16 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behi
 	})
 }
 
-// limited returns the payments that wait for a limit. It omits those that are not shared yet, which are numerous under
-// load: no limit matters until the Board reports that change.
-func (b *Book) limited() (ids []fastpay.ID) {
+// retryLimited returns the payments that wait for a limit. For those that are not shared yet, which are numerous under
+// load, it only repeats the request to share them: no limit matters until the Board reports that change.
+func (b *Book) retryLimited() (ids []fastpay.ID) {
 	for id, w := range b.waiting {
-		if w.decision.Limited && !w.unshared {
+		switch {
+		case !w.decision.Limited:
+		case !w.unshared:
 			ids = append(ids, id)
+		case b.cfg.Share != nil:
+			b.cfg.Share(id)
 		}
 	}
 	return ids
