@@ -71,7 +71,7 @@ func TestPayeeAcceptsWithOneOfFourDown(t *testing.T) {
 		for range 3 {
 			require.True(t, acceptsWithin(t, bob, pay(t, ctx, alice, bob, 1), time.Second))
 		}
-		// Bob lacks the second payment, so sharing the third does not share the first.
+		// Bob's payments are not consecutive in Alice's lane.
 		first := pay(t, ctx, alice, bob, 1)
 		pay(t, ctx, alice, s.Peer("carol"), 1)
 		pay(t, ctx, alice, bob, 1)
