@@ -4,6 +4,7 @@ package testnet_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -188,5 +189,34 @@ func TestEveryPeerReportsAPaymentThatDoesNotSettle(t *testing.T) {
 			require.Equal(t, 1.0, metric(t, p, "allegro_certified_expired_total", nil), p.Name)
 		}
 		requireAll("after the expiry", "")
+	})
+}
+
+// Bob's first payment cites a credit that only his third one needs. The validator has missed that credit, and receives
+// the QCs of the later payments when the first is final.
+func TestPaymentWaitsForAMissedCredit(t *testing.T) {
+	inBothKinds(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
+		v := startReady(t, ctx, 87, func(cfg *testnet.Config) { cfg.Validators, cfg.Lane = 1, lane })
+		defer v.close(t)
+		require.NoError(t, errors.Join(v.Peer("alice").Stop(), v.Peer("bob").Stop()))
+		alice, bob, dave, shop := v.manualPayer(t, "alice"), v.manualPayer(t, "bob"), v.Peer("dave"), common.Address{1}
+		receive := func(tx *fastpay.Tx) { // with Dave's key in place of the other validators' votes
+			proof := v.forgeQC(t, ctx, v.Committee(), tx, "dave")
+			require.NoError(t, dave.Replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(proof)) }))
+		}
+		credit, env := alice.sign(t, alice.envelope(bob.address, 10)), bob.envelope(shop, 2)
+		env.Parents = []fastpay.ID{credit.ID()}
+		first := bob.sign(t, env)
+		second := bob.sign(t, bob.after(first, shop, 2))
+		third := bob.sign(t, bob.after(second, shop, 2))
+
+		receive(first)
+		waitStage(t, ctx, dave, first.ID(), fastpay.StageFinalized)
+		receive(second)
+		receive(third)
+		waitStage(t, ctx, dave, second.ID(), fastpay.StageFinalized)
+		require.False(t, stage(dave, third.ID()).BadEnd(), "it was executed without the money")
+		receive(credit)
+		waitStage(t, ctx, dave, third.ID(), fastpay.StageFinalized)
 	})
 }

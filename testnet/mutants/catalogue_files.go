@@ -36,6 +36,7 @@ const (
 	validator         file = "validator/validator.go"
 	validatorElection file = "validator/election.go"
 	vaultBatcher      file = "validator/internal/settle/vault.go"
+	voided            file = "validator/internal/settle/voided.go"
 
 	acceptance      file = "client/acceptance/policy.go"
 	laneTransfer    file = "client/orders/lanetransfer.go"

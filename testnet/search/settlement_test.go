@@ -51,6 +51,7 @@ func (s *search) checkSettlement(st *state, now situation) {
 		}
 		if read == now.block && head.tainted == [payers]bool{} { // after a revert, only accepted payments must settle
 			s.checkValidators(now.certified, now.signed, head.ledger)
+			s.checkIncompleteEvidence(now.certified, head.ledger)
 		}
 		s.checkPayees(now, s.chain.values[read].ledger, head.ledger)
 	}
@@ -163,12 +164,39 @@ func (s *search) checkValidators(certified, signed set, head ledger) {
 	}
 }
 
+// checkIncompleteEvidence checks validators that have missed one pending payment. They may wait for it, but a closure that
+// they regard as complete must settle. A closure cannot show that a credit of an executed payment is missing: package
+// settle reads the payer's balance for that.
+func (s *search) checkIncompleteEvidence(certified set, head ledger) {
+	pending := certified &^ head.used
+	for i := range head.used.all() {
+		pending &^= s.payments[i].parents
+	}
+	for missed := range pending.all() {
+		o := observer{evidence: evidence{qcs: certified &^ only(missed)}, ledger: head}
+		f := s.newFollower(o)
+		for i := range o.qcs.all() {
+			closure, complete := f.validatorClosure(i)
+			if !complete || !s.livePath(&head.accounts, i) {
+				continue
+			}
+			if failure := s.failure(settlement{f.rely(i, closure), certified, head, false}); failure != "" {
+				s.violate("I8: a validator with %s submits %s", s.describe(o.evidence), failure)
+			}
+		}
+	}
+}
+
+// validatorClosure returns the payments that a validator submits for a payment, once its node has answered.
+func (f *follower) validatorClosure(i int) (closure []*fastpay.Tx, complete bool) {
+	f.untilAnswered(func() { closure, complete = f.board.PendingClosureBut(f.payments[i].tx.ID(), math.MaxInt, nil) })
+	return closure, complete
+}
+
 // validatorFailure returns the reason why a validator cannot settle a payment, or "".
 func (s *search) validatorFailure(o observer, certified set, i int) string {
 	f, p := s.newFollower(o), s.payments[i]
-	var closure []*fastpay.Tx
-	var complete bool
-	f.untilAnswered(func() { closure, complete = f.board.PendingClosureBut(p.tx.ID(), math.MaxInt, nil) })
+	closure, complete := f.validatorClosure(i)
 	if !complete {
 		return "finds no complete closure for " + p.name
 	}

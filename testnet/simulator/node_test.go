@@ -67,6 +67,14 @@ func (p *plan) hasNodeFaults(name string) bool {
 	return slices.ContainsFunc(p.events, func(e event) bool { return e.target == name && strings.HasSuffix(e.kind.name, " node") })
 }
 
+// headLag is the most time that a peer without faults takes to learn of a block. It polls if it has no subscription.
+func (p *plan) headLag(h *host) time.Duration {
+	if p.hasNodeFaults(h.name) {
+		return 2 * time.Second
+	}
+	return 450 * time.Millisecond
+}
+
 // atPath directs all requests to one path of a handler.
 func atPath(next http.Handler, path string) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {

@@ -30,7 +30,7 @@ func strayingPayer(w *world, e event, d dice) {
 	switch n := d.IntN(10); {
 	case w.inVault() || n < 6:
 	case n < 8:
-		s.payWithoutMoney(key, env)
+		s.payWithoutMoney(d, key, env)
 		return
 	default:
 		w.payOnTheChain(key, env)
@@ -65,12 +65,20 @@ func (s *stranger) payAgain(d dice, key *ecdsa.PrivateKey, p *payment) {
 	}
 }
 
-// payWithoutMoney moves an account's money away, and makes many payments before that is final.
-func (s *stranger) payWithoutMoney(key *ecdsa.PrivateKey, env fastpay.Envelope) {
+// payWithoutMoney moves an account's money away, and makes many payments before that is final. They may conflict.
+func (s *stranger) payWithoutMoney(d dice, key *ecdsa.PrivateKey, env fastpay.Envelope) {
 	w := s.world
 	w.enact(key, transfer(testnet.Asset, addressOf(w.bystanders[1]), w.stray(key)))
 	w.sleep(min(2100*time.Millisecond, time.Duration(w.finalityLag)*w.blockTime/2))
-	s.sendChain(env, key, 24, func() common.Address { return env.Recipient })
+	if d.chance(50) {
+		s.sendChain(env, key, 24, func() common.Address { return env.Recipient })
+		return
+	}
+	env.Amount.SetOne()
+	s.deliver(d, w.sign(key, env), w.honest(p2p.RoleValidator))
+	for i := 0; i < 6 && w.sleep(2*w.roundTrip); i++ {
+		s.equivocate(d, key, 0)
+	}
 }
 
 // payOnTheChain sends a payment to the chain without the validators, and to its payee only much later.

@@ -64,7 +64,7 @@ func (w *world) recordSubmission(s *submission, tx *tx76.Transaction) {
 	if s.host.wallet != nil {
 		w.checkFeeCap(s, p)
 	}
-	s.unfunded = !w.inVault() && w.mostSince(w.funds(p.Sender), time.Now().Add(-2*time.Second)) < p.debit() &&
+	s.unfunded = !w.inVault() && w.mostSince(w.funds(p.Sender), time.Now().Add(-w.headLag(s.host))) < p.debit() &&
 		!slices.ContainsFunc(w.payments.all, func(q *payment) bool { return q.Recipient == p.Sender && w.pendingAt(s.at.Add(-w.viewLag()))(q) })
 	for _, p := range s.payments {
 		p.submissions = append(p.submissions, s)
@@ -181,8 +181,12 @@ func (w *world) transactionFault(s *submission) string {
 			voided[e.payments[0]] = true
 		}
 	}
-	if w.fees && len(voided) > maxUnchecked && s.host.awake(s.at.Add(-w.viewLag()), s.at) {
+	switch voted := p.votes[slices.Index(p.epoch.members, s.host)] != nil; {
+	case !s.host.awake(s.at.Add(-w.viewLag()), s.at.Add(time.Second)):
+	case w.fees && len(voided) > maxUnchecked:
 		return "its payer has moved the money away"
+	case s.unfunded && p.Seq > 0 && !voted && s.host.awake(p.seen, s.at):
+		return "it has not voted for it, and the payer's balance does not cover it"
 	}
 	return ""
 }

@@ -153,7 +153,8 @@ func (d *direct) executable(b *fastpay.Board, order []*fastpay.Tx) []*fastpay.Tx
 
 // dependent returns an attempt for a payment that depends on other attempts, in the first wave that allows for them.
 func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*attempt) *attempt {
-	h := &attempt{payment: d.track(b, tx), after: after}
+	item, held := b.Item(tx.ID())
+	h := &attempt{payment: d.track(b, tx), promised: held && item.Promised(), after: after}
 	for _, other := range after {
 		wave := other.wave
 		if other.payment.tx.LaneID() != tx.LaneID() {
@@ -239,7 +240,7 @@ func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (res
 	if !seated {
 		return "error", fmt.Errorf("payment %s belongs to a committee that does not include this validator", tx.ID())
 	}
-	if err := d.checkVoided(ctx, h.payment, seat.Committee); err != nil {
+	if err := d.checkVoided(ctx, h, seat.Committee); err != nil {
 		d.backOff(h.payment, h)
 		return "skipped", err
 	}

@@ -17,30 +17,25 @@ const maxUnchecked = 8
 // errVoided is the result of a payment that would revert.
 var errVoided = errors.New("the payer's balance no longer covers the payment")
 
-// outflow sums the debits of a lane's payments that were submitted since the newest block.
+// outflow sums the debits of a lane's open payments, up to the last one that was submitted since the newest block.
 type outflow struct {
-	count     int
+	count     int    // of those that were submitted since that block
 	next      uint64 // the slot after the last of them
 	debits    uint256.Int
 	balance   uint256.Int
-	available *uint256.Int // the balance, plus open credits if it is short; nil until it is read
+	available *uint256.Int // the balance, plus submitted credits if it is short; nil until it is read
 }
 
-// checkVoided returns errVoided if a payment would revert because its payer has moved the money away. A revert costs
-// the sponsor gas and pays no fee. In a network without fees every payment is a loss, so nothing is checked.
-func (d *direct) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Committee) error {
-	if c.Fees().IsZero() {
-		return nil
-	}
-	tx, debit := u.tx, u.tx.Debit()
-	o := d.outflows[tx.LaneID()]
-	if o == nil || tx.Seq() < o.next { // the lane is being submitted again
-		o = new(outflow)
-		d.outflows[tx.LaneID()] = o
-	}
-	o.count, o.next = o.count+1, tx.Seq()+1
-	o.debits.Add(&o.debits, &debit)
-	if o.count <= maxUnchecked && u.failure == nil {
+// checkVoided returns errVoided if a payment would revert for lack of money. It reads the payer's balance in two cases:
+//
+//   - The network has fees. If the payer has moved the money away, each revert costs the sponsor gas and pays no fee.
+//   - This validator has not voted for the payment. It may then have missed a credit that an executed predecessor cites.
+func (d *direct) checkVoided(ctx context.Context, h *attempt, c *fastpay.Committee) error {
+	tx := h.payment.tx
+	o := d.addOutflow(tx)
+	mayLoseFees := !c.Fees().IsZero() && (o.count > maxUnchecked || h.payment.failure != nil)
+	mayLackCredit := !h.promised && tx.Seq() > 0
+	if !mayLoseFees && !mayLackCredit {
 		return nil
 	}
 	lane := tx.Lane()
@@ -61,11 +56,26 @@ func (d *direct) checkVoided(ctx context.Context, u *unsettled, c *fastpay.Commi
 	return nil
 }
 
-// credits returns the sum of the open payments to an account.
+// addOutflow adds a payment to the outflow of its lane, and returns that outflow.
+func (d *direct) addOutflow(tx *fastpay.Tx) *outflow {
+	o := d.outflows[tx.LaneID()]
+	if o == nil || tx.Seq() != o.next { // the lane is being submitted again
+		o = new(outflow)
+		d.outflows[tx.LaneID()] = o
+		for below := d.open[tx.Envelope().Prev]; below != nil; below = d.open[below.tx.Envelope().Prev] {
+			o.debits.Add(&o.debits, new(below.tx.Debit()))
+		}
+	}
+	o.count, o.next = o.count+1, tx.Seq()+1
+	o.debits.Add(&o.debits, new(tx.Debit()))
+	return o
+}
+
+// credits returns the sum of the open payments to an account that the node has accepted.
 func (d *direct) credits(asset, account common.Address) *uint256.Int {
 	sum := new(uint256.Int)
 	for _, u := range d.open {
-		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset {
+		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset && !u.sent.time.IsZero() {
 			e := u.tx.Envelope()
 			sum.Add(sum, &e.Amount)
 		}
