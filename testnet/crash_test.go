@@ -450,3 +450,9 @@ func TestFullDiskIsReported(t *testing.T) {
 		v.requireSound(t)
 	})
 }
+
+// certificate returns a peer's copy of a validator's vote.
+func certificate(p *testnet.Peer, id fastpay.ID, signer int) (c *fastpay.Certificate, ok bool) {
+	p.Replica.Read(func(b *fastpay.Board) { c, ok = b.Certificate(id, signer) })
+	return c, ok
+}

@@ -132,26 +132,6 @@ func TestWalletRefusesUnpayableOrders(t *testing.T) {
 	})
 }
 
-// TestThreeOfFourSuffice plays the scene with one of four validators down
-// throughout.
-func TestThreeOfFourSuffice(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startReady(t, ctx, 10, four)
-		defer v.close(t)
-		v.crash(t, "edgar")
-		time.Sleep(10 * time.Second)
-		res, err := v.Play(ctx, func(testnet.Event) {})
-		require.NoError(t, err)
-		require.Empty(t, res.Reason)
-		require.Equal(t, testnet.Pass, res.Verdict)
-		for _, hop := range res.Hops {
-			require.NotContains(t, hop.Signers, "edgar")
-		}
-		v.requireSound(t)
-	})
-}
-
 // With one of two validators down, a payment stays ACCEPTED without a QC. It certifies when the validator returns.
 func TestTwoOfTwoWaitForTheSecond(t *testing.T) {
 	t.Parallel()

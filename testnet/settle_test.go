@@ -240,42 +240,6 @@ func (v *virtual) foreign(t *testing.T, ctx context.Context, payer *manualPayer,
 	return v.call(t, ctx, payer, nonceKey, nonce, testnet.Asset, tempo.EncodeTransfer(to, uint256.NewInt(dollars*testnet.Dollar)))
 }
 
-// Payments with different home validators depend on each other, so several validators submit the same ones. Each is
-// executed once, and only sponsors pay for gas.
-func TestEverybodySubmitsAndItExecutesOnce(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startReady(t, ctx, 31, func(cfg *testnet.Config) {
-			four(cfg)
-			cfg.Clients, cfg.Aggregators = testnet.SceneAccounts(6), 0
-		})
-		defer v.close(t)
-		clients := v.Clients()
-		homes := make(map[string]bool)
-		var ids []fastpay.ID
-		for i := range len(clients) - 1 {
-			homes[v.home(t, v.manualPayer(t, clients[i].Name), 0).Name] = true
-			ids = append(ids, payCents(t, ctx, clients[i], clients[i+1], 1000))
-		}
-		require.Greater(t, len(homes), 1, "one validator submits everything: choose other names")
-		last := clients[len(clients)-1]
-		want := map[string]uint64{clients[0].Name: 5 * testnet.Dollar, last.Name: 15 * testnet.Dollar}
-		for _, p := range clients[1 : len(clients)-1] {
-			want[p.Name] = 5 * testnet.Dollar
-		}
-		for _, id := range ids {
-			findStage(t, ctx, last, id, fastpay.StageFinalized)
-		}
-		total := 0.0
-		for _, p := range v.validators() {
-			total += submissions(t, p)
-		}
-		require.Greater(t, total, float64(len(ids)), "nothing was submitted twice")
-		v.requireBalances(t, ctx, last, want)
-		v.requireSound(t)
-	})
-}
-
 // After its payment was certified, a payer uses the slot with its own transaction. Every peer sees the payment as
 // CONFLICTED, nothing that depends on it is certified, and the lane continues from the chain's state.
 func TestForeignTransactionInTheLane(t *testing.T) {

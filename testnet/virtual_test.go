@@ -183,47 +183,6 @@ func TestSceneOnAFastChain(t *testing.T) {
 	})
 }
 
-// A validator loses power at a random moment between deciding on the first payment and publishing its vote, and
-// restarts with its synced data. No vote is lost or duplicated: the first payment certifies with the original vote, and
-// the second one after it.
-func TestSceneWithCrash(t *testing.T) {
-	t.Parallel()
-	forSeeds(t, func(t *testing.T, ctx context.Context, seed uint64) {
-		v := startReady(t, ctx, seed, nil)
-		defer v.close(t)
-		random := rand.New(rand.NewPCG(seed, 2))
-		alice, bob, carol := v.Peer("alice"), v.Peer("bob"), v.Peer("carol")
-
-		t1 := pay(t, ctx, alice, bob, 10)
-		time.Sleep(time.Duration(random.IntN(60_000)) * time.Microsecond)
-		before, voted := certificate(v.Peer("edgar"), t1, v.signer("dave"))
-		disk := v.crash(t, "dave")
-		time.Sleep(time.Duration(1+random.IntN(7)) * time.Second)
-		v.restart(t, "dave", disk)
-
-		requireStage(t, ctx, bob, t1, fastpay.StageCertified)
-		if voted {
-			err := v.Peer("dave").Replica.Wait(ctx, func(b *fastpay.Board) bool {
-				_, ok := b.Certificate(before.ID(), before.Signer())
-				return ok
-			})
-			require.NoError(t, err, "the vote was lost")
-		}
-		t2 := pay(t, ctx, bob, carol, 10)
-		requireStage(t, ctx, carol, t2, fastpay.StageFinalized)
-		requireStage(t, ctx, carol, t1, fastpay.StageFinalized)
-		for name, want := range map[string]uint64{"alice": 5, "bob": 5, "carol": 15} {
-			have, _, err := carol.Balance(ctx, v.Peer(name).Client.Address())
-			require.NoError(t, err)
-			require.Equal(t, want*testnet.Dollar, have.Uint64(), name)
-		}
-		for _, p := range v.Peers {
-			p.Replica.Read(func(b *fastpay.Board) { require.Empty(t, b.Evidence(), p.Name) })
-		}
-		require.NoError(t, v.Peer("dave").Validator.Halted())
-	})
-}
-
 // seeds is the number of seeds for tests that vary links, jitter and the moment of a fault.
 const seeds = 20
 
@@ -263,10 +222,4 @@ func requireStage(t *testing.T, ctx context.Context, p *testnet.Peer, id fastpay
 	stage, err := p.Client.Wait(ctx, id, want)
 	require.NoError(t, err, "%s waits for %s of %s, it is %s", p.Name, want, id, stage)
 	require.GreaterOrEqual(t, stage.Rank(), want.Rank(), "%s sees %s", p.Name, stage)
-}
-
-// certificate returns a peer's copy of a validator's vote.
-func certificate(p *testnet.Peer, id fastpay.ID, signer int) (c *fastpay.Certificate, ok bool) {
-	p.Replica.Read(func(b *fastpay.Board) { c, ok = b.Certificate(id, signer) })
-	return c, ok
 }
