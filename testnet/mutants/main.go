@@ -173,7 +173,7 @@ func checkAll(ctx context.Context, w io.Writer, mutants []mutant, jobs []job, kn
 			return err
 		}
 		if err := s.sift(ctx, j.run, trials, j.mutants); err != nil {
-			return err
+			return errors.Join(append(slices.Collect(maps.Values(s.broken)), err)...)
 		}
 	}
 
