@@ -196,3 +196,8 @@ func (g *gossipRouter) onUnsubscribe(p PeerID) {
 func (g *gossipRouter) subscribes(p PeerID) bool {
 	return slices.ContainsFunc(g.joined(), func(r *committeeTopics) bool { return r.subscribesToAny(p) })
 }
+
+// reaches reports whether p subscribes to any joined topic, and pubsub has a stream on which to send to it.
+func (g *gossipRouter) reaches(p PeerID) bool {
+	return g.subscribes(p) && slices.Contains(g.pubsub.ListPeers(""), p)
+}

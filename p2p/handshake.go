@@ -29,8 +29,8 @@ const (
 	probeTimeout = 2 * time.Second
 	// resubscribeGrace is how long a peer has to announce its subscriptions again after a gossip stream is lost.
 	resubscribeGrace = time.Second
-	// subscribeGrace is how long a validator has to announce its subscriptions after its hello. They may have been lost
-	// before the hello.
+	// subscribeGrace is how long a validator or an aggregator has to announce its subscriptions after its hello. They
+	// may have been lost before the hello.
 	subscribeGrace = 10 * time.Second
 	// helloAddrTTL is how long addresses from a hello are kept, unless the next hello replaces them. Peers usually stay
 	// connected for hours.
@@ -180,6 +180,8 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	}
 	if key != nil {
 		n.host.ConnManager().Protect(id, transport.ProtectTag)
+	}
+	if key != nil || resp.Role == RoleAggregator {
 		n.tasks.Go(func() { n.resetIfUnsubscribed(ctx, id, subscribeGrace) })
 	}
 	n.dialer.notify(id)
@@ -200,15 +202,16 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) {
 	}
 }
 
-// resetIfUnsubscribed waits, and then disconnects a peer that has no subscriptions. Pubsub forgets a peer's
+// resetIfUnsubscribed waits, and then disconnects a peer that gossip does not reach. Pubsub forgets a peer's
 // subscriptions when either side's gossip stream ends, which can happen while the peer stays connected. The peer's own
-// stream may still be open, and it announces its subscriptions only on a new stream.
+// stream may still be open, and it announces its subscriptions only on a new stream. Pubsub also never opens its stream
+// if libp2p's identify request on the connection has timed out.
 func (n *Node) resetIfUnsubscribed(ctx context.Context, id PeerID, after time.Duration) {
 	if wake.Sleep(ctx, after) != nil {
 		return
 	}
 	if committee, ok := n.roster.committeeOf(id); ok {
-		if _, joined := n.gossip.topicsOf(committee); joined && !n.gossip.subscribes(id) {
+		if _, joined := n.gossip.topicsOf(committee); joined && !n.gossip.reaches(id) {
 			n.log.Infow("disconnecting peer: pubsub has lost its subscriptions", "peer", id)
 			_ = n.host.Network().ClosePeer(id)
 		}

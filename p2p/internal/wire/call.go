@@ -37,7 +37,13 @@ func (p *Protocol) CallConn(ctx context.Context, conn network.Conn, timeout time
 		return nil, err
 	}
 	// Lazy negotiation sends the protocol id with the request, which saves a round trip.
-	return p.exchange(ctx, stream, multistream.NewMSSelect(stream, p.ID), request)
+	response, err := p.exchange(ctx, stream, multistream.NewMSSelect(stream, p.ID), request)
+	// This reset can overtake the peer's refusal. On other streams it means that the negotiation has timed out, because
+	// libp2p negotiates lazily only for protocols that the peer has announced.
+	if errors.Is(err, &network.StreamError{ErrorCode: network.StreamProtocolNegotiationFailed, Remote: true}) {
+		return nil, fmt.Errorf("%w: %w", ErrUnsupported, err)
+	}
+	return response, err
 }
 
 // Call sends a request on the best connection to a peer and returns the undecoded response. It does not dial.
@@ -93,8 +99,6 @@ func RequestError(ctx context.Context, err error) error {
 		return fmt.Errorf("%w: %w", ErrUnsupported, err)
 	case errors.As(err, &reset) && reset.Remote:
 		switch reset.ErrorCode {
-		case network.StreamProtocolNegotiationFailed:
-			return fmt.Errorf("%w: %w", ErrUnsupported, err)
 		case UnknownKindCode:
 			return ErrUnknownKind
 		case network.StreamRateLimited:
