@@ -38,14 +38,17 @@ func readKnownSeeds(path string) (*knownSeeds, error) {
 	return k, nil
 }
 
-// trials returns one trial for each mutant in the file.
+// knownAttempts is how often a known seed is tried. The simulator's runs of one seed differ.
+const knownAttempts = 8
+
+// trials returns rounds of one trial for each mutant in the file.
 func (k *knownSeeds) trials() (trials []trial) {
 	for _, name := range slices.Sorted(maps.Keys(k.seeds)) {
 		t := seedTrial("the known seed "+k.seeds[name], k.seeds[name])
 		t.only = name
 		trials = append(trials, t)
 	}
-	return trials
+	return slices.Repeat(trials, knownAttempts)
 }
 
 // record writes a mutant's seed to the file at once, so that an interrupted run loses nothing. It ignores an empty seed.

@@ -161,14 +161,17 @@ func contestedBlocks(w *world, e event, d dice) {
 	w.locked(func() { s.to = time.Now().Add(w.blocks(1) + 4*time.Second) })
 }
 
-// emptySponsors takes the money out of some or all sponsors' accounts, and returns it later. Some payments are waiting
-// for votes by then.
+// emptySponsors takes the money out of some or all sponsors' accounts, and returns it later. One payment may be
+// certified just before, and some are waiting for votes by then.
 func emptySponsors(w *world, e event, d dice) {
 	var payees []common.Address
 	for _, h := range some(d, w.honest(p2p.RoleClient)[1:3], 70) {
 		payees = append(payees, h.wallet.address)
 	}
 	w.drain(some(d, w.honest(p2p.RoleValidator), pick(d, 50, 100)), 0, func() {
+		if d.chance(50) {
+			w.payDuringNodeFailure(w.otherWallet(w.richWallet(), d), w.blocks(2)+2*time.Second)
+		}
 		w.sleep(e.length)
 		w.payEach(w.richWallet(), payees...)
 	})
@@ -254,17 +257,18 @@ func (w *world) awaitPayment(patience time.Duration) (p *payment) {
 	return p
 }
 
-// receivePolicy has a payee refuse all transfers for a while. In a vault that concerns only payouts.
+// receivePolicy has a payee refuse all transfers for a while, and a user pay it. In a vault that concerns only payouts.
 func receivePolicy(w *world, e event, _ dice) {
-	if o := orderOf(addressOf(w.bystanders[0]), cent); w.inVault() {
-		o.Payout = true
-		w.users.Go(func() {
-			w.act(w.richWallet(), "payout", func(ctx context.Context, c *client.Client) error {
+	o := orderOf(addressOf(w.bystanders[0]), cent)
+	o.Payout = w.inVault()
+	w.users.Go(func() {
+		if w.inVault() || w.sleep(e.length) {
+			w.act(w.richWallet(), "payment", func(ctx context.Context, c *client.Client) error {
 				_, err := c.Pay(ctx, o)
 				return err
 			})
-		})
-	}
+		}
+	})
 	w.refuseTransfers(w.bystanders[0], e.length)
 }
 

@@ -26,6 +26,8 @@ func crash(w *world, e event, d dice) {
 			case <-time.After(5 * time.Second):
 			}
 		case n < 7 && h.wallet != nil:
+			payer := w.otherWallet(h, d)
+			w.users.Go(func() { w.payEach(payer, addressOf(w.bystanders[0]), h.wallet.address) })
 			awaitAcceptance(&h.accepts)
 		case n < 7:
 			w.delaySigner(h, time.Second)

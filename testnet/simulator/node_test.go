@@ -277,8 +277,18 @@ func validatorsCannotSubmit(w *world, e event, d dice) {
 			users.Go(func() { w.spendWhileSettling(h, to, length) })
 		}
 	}
+	if late := time.Duration(w.defaultLife)*time.Second - between(d, 10*time.Second, 20*time.Second); late < length && d.chance(50) {
+		payee := w.otherWallet(w.richWallet(), d)
+		users.Go(func() { w.payDuringNodeFailure(payee, late) })
+	}
 	w.breakValidatorNodes(mode, length)
 	users.Wait()
+}
+
+// payDuringNodeFailure pays a wallet whose chain node fails for some time, which delays its decision on the payment.
+func (w *world) payDuringNodeFailure(payee *host, length time.Duration) {
+	w.users.Go(func() { w.payEach(w.richWallet(), payee.wallet.address) })
+	w.breakNode(payee, failing, 0, length)
 }
 
 // underestimatedGas makes batches run out of gas.

@@ -92,12 +92,18 @@ func (w *world) checkDurable(h *host, written time.Time, what string) {
 	}
 }
 
-// checkStoredQCs checks that a peer has restored the QCs of the pending payments that it had accepted.
+// checkStoredQCs checks that a peer has restored the QCs of the pending payments that it had accepted, and their pending
+// predecessors.
 func (w *world) checkStoredQCs(h *host, restored []sighting) {
 	for _, p := range w.payments.all {
-		if h.wallet != nil && p.Recipient == h.wallet.address && p.accepted.After(h.rolledBack) && w.isPending(p) &&
-			!slices.ContainsFunc(restored, func(s sighting) bool { return s.tx.ID() == p.id && s.qc != nil }) {
-			w.failLocked(checkDurable, "%s has lost the QC of %s, which it had accepted", h.name, w.describe(p))
+		if h.wallet == nil || p.Recipient != h.wallet.address || !p.accepted.After(h.rolledBack) || !w.isPending(p) {
+			continue
+		}
+		for _, part := range append(w.predecessors(p), p) {
+			needsQC := part == p || w.inVault()
+			if w.isPending(part) && !slices.ContainsFunc(restored, func(s sighting) bool { return s.tx.ID() == part.id && (s.qc != nil || !needsQC) }) {
+				w.failLocked(checkDurable, "%s has lost %s or its QC, although it had accepted %s", h.name, w.describe(part), short(p.id))
+			}
 		}
 	}
 }
