@@ -76,6 +76,21 @@ func (w *world) collude(name string, d dice) {
 	}
 }
 
+// payThrough sends one long-lived payment to a single validator, and never repeats it.
+func (w *world) payThrough(h *host, name string, d dice) {
+	s := w.newStranger(name)
+	if s == nil {
+		return
+	}
+	defer s.close()
+	key := pick(d, w.accomplices...)
+	env := w.invent(d, key, 0)
+	w.locked(func() { env.ValidBefore = w.finalTime() + w.maxLife - w.seconds(1) })
+	if p := w.sign(key, env); p != nil {
+		s.submit(h, &wirePayment{Tx: p.tx.Encode()})
+	}
+}
+
 // foreignPayer pays the dishonest payers in the network's other token, which they then cite.
 func foreignPayer(w *world, e event, d dice) {
 	s := w.newStranger(e.name("foreigner"))

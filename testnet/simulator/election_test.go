@@ -52,10 +52,11 @@ func (w *world) vote(d dice, operators []*host, first *epoch, waver bool, propos
 	var (
 		start      = timeOf(first.committee.Start())
 		tooLate    = start.Add(-time.Duration(w.maxLife-1) * time.Second)
+		lastBlock  = start.Add(-w.blockTime - time.Millisecond) // the approvals are then in the successor's first block
 		candidates = []*epoch{first, nil}
 	)
 	for round := range between(d, 2, 3) {
-		w.sleep(time.Until(pick(d, time.Now(), time.Now(), time.Now(), time.Now(), time.Now(), tooLate, start.Add(-w.blockTime/2))))
+		w.sleep(time.Until(pick(d, time.Now(), time.Now(), time.Now(), time.Now(), lastBlock, tooLate, lastBlock)))
 		w.awaitBlock()
 		i := pick(d, 1-round%2, 1-round%2, 1-round%2, round%2)
 		if candidates[i] == nil {

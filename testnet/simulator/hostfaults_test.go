@@ -26,10 +26,10 @@ func crash(w *world, e event, d dice) {
 			case <-time.After(5 * time.Second):
 			}
 		case n < 7 && h.wallet != nil:
-			payer := w.otherWallet(h, d)
-			w.users.Go(func() { w.payEach(payer, addressOf(w.bystanders[0]), h.wallet.address) })
-			awaitAcceptance(&h.accepts)
-		case n < 7:
+			w.awaitAcceptance(&h.accepts, h)
+		case n < 7 && h.role == p2p.RoleValidator:
+			payer := d.fork()
+			w.users.Go(func() { w.payThrough(h, e.name("passer-by"), payer) })
 			w.delaySigner(h, time.Second)
 		}
 		w.cutPower(h, func() { h.disk.crash(pick(d, 0, 0, 50), d) })
@@ -47,6 +47,9 @@ func longOutage(w *world, e event, d dice) {
 	w.operate(h, func() {
 		w.powerOff(h)
 		w.sleep(silenceNoticed + time.Second)
+		for _, payer := range w.honest(p2p.RoleClient) {
+			w.payAtOnce(payer)
+		}
 		w.work(d, 8*time.Second, time.Second)
 		w.sleep(5 * time.Second)
 		w.powerOn(h)
@@ -72,7 +75,7 @@ func absentPayee(w *world, e event, d dice) {
 
 // crashAllValidators leaves the payees alone with the payments that they have accepted, or with a single validator.
 func crashAllValidators(w *world, e event, d dice) {
-	awaitAcceptance(&w.payments.accepted)
+	w.awaitAcceptance(&w.payments.accepted, w.host(w.wallets[e.number%len(w.wallets)].name))
 	var crashes sync.WaitGroup
 	length := max(e.length, pick(d, 0, time.Duration(w.defaultLife)*time.Second))
 	for _, h := range some(d, w.honest(p2p.RoleValidator), 100)[d.IntN(2):] {
@@ -88,8 +91,10 @@ func crashAllValidators(w *world, e event, d dice) {
 	crashes.Wait()
 }
 
-// awaitAcceptance waits a few seconds for the moment at which a payee accepts a payment at CERTIFIED.
-func awaitAcceptance(accepts *wake.Broadcast) {
+// awaitAcceptance waits a few seconds for the moment at which a payee accepts a payment at CERTIFIED. Meanwhile one
+// wallet receives a payment that has a pending predecessor.
+func (w *world) awaitAcceptance(accepts *wake.Broadcast, payee *host) {
+	w.users.Go(func() { w.payEach(w.payerFor(payee), addressOf(w.bystanders[0]), payee.wallet.address) })
 	select {
 	case <-accepts.Next():
 	case <-time.After(10 * time.Second):

@@ -92,16 +92,21 @@ func (w *world) checkDurable(h *host, written time.Time, what string) {
 	}
 }
 
-// checkStoredQCs checks that a peer has restored the QCs of the pending payments that it had accepted, and their pending
-// predecessors.
+// checkStoredQCs checks that a wallet has restored the accepted payments that were pending when it stopped, with their QCs
+// and pending predecessors.
 func (w *world) checkStoredQCs(h *host, restored []sighting) {
+	if h.wallet == nil || len(h.boots) == 1 {
+		return
+	}
+	stopped := h.boots[len(h.boots)-2].to
+	wasPending := func(p *payment) bool { return w.pendingAt(stopped)(p) && p.ValidBefore > chainNow() }
 	for _, p := range w.payments.all {
-		if h.wallet == nil || p.Recipient != h.wallet.address || !p.accepted.After(h.rolledBack) || !w.isPending(p) {
+		if p.Recipient != h.wallet.address || !p.accepted.After(h.rolledBack) {
 			continue
 		}
-		for _, part := range append(w.predecessors(p), p) {
+		for part := p; part != nil && wasPending(part); part = w.payments.byID[part.Prev] {
 			needsQC := part == p || w.inVault()
-			if w.isPending(part) && !slices.ContainsFunc(restored, func(s sighting) bool { return s.tx.ID() == part.id && (s.qc != nil || !needsQC) }) {
+			if !slices.ContainsFunc(restored, func(s sighting) bool { return s.tx.ID() == part.id && (s.qc != nil || !needsQC) }) {
 				w.failLocked(checkDurable, "%s has lost %s or its QC, although it had accepted %s", h.name, w.describe(part), short(p.id))
 			}
 		}

@@ -1,8 +1,10 @@
 package simulator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -155,6 +157,15 @@ func (w *world) payEach(h *host, payees ...common.Address) {
 
 // richWallet returns the wallet that begins with the most money.
 func (w *world) richWallet() *host { return w.host(w.wallets[0].name) }
+
+// payerFor returns the wallet other than the payee that has the most money on the chain.
+func (w *world) payerFor(payee *host) (payer *host) {
+	others := slices.DeleteFunc(w.honest(p2p.RoleClient), func(h *host) bool { return h == payee })
+	w.locked(func() {
+		payer = slices.MaxFunc(others, func(a, b *host) int { return cmp.Compare(w.balance(a.wallet.address), w.balance(b.wallet.address)) })
+	})
+	return payer
+}
 
 // spendWhileSettling has a user spend everything as soon as the wallet pays for a settlement, unless the time passes first.
 func (w *world) spendWhileSettling(h *host, to common.Address, patience time.Duration) {
