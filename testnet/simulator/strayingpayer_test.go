@@ -71,7 +71,7 @@ func (s *stranger) payWithoutMoney(d dice, key *ecdsa.PrivateKey, env fastpay.En
 	w.enact(key, transfer(testnet.Asset, addressOf(w.bystanders[1]), w.stray(key)))
 	w.sleep(min(2100*time.Millisecond, time.Duration(w.finalityLag)*w.blockTime/2))
 	env.ValidBefore = chainNow() + w.minSettle + 3
-	if d.chance(50) {
+	if d.chance(50) || w.fees {
 		s.sendChain(env, key, 24, func() common.Address { return env.Recipient })
 		return
 	}
