@@ -48,7 +48,7 @@ func (r *Replica) trackBacklog(tx *fastpay.Tx, stage fastpay.Stage, now time.Tim
 // Backlog describes the certified payments that no block has executed. Its cost does not depend on their number.
 //
 // A payment ages only up to the time of the newest block, so a peer whose chain node is behind does not count payments that
-// later blocks may have executed. For the same reason a payment does not age before the node has reported on its lane.
+// later blocks may have executed. For the same reason a payment is skipped until the node has reported on its lane.
 func (r *Replica) Backlog() health.Backlog {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -64,7 +64,6 @@ func (r *Replica) Backlog() health.Backlog {
 			continue
 		}
 		if r.board.Unread(id) {
-			w.since = now
 			queue.MoveToBack(queue.Front())
 			continue
 		}

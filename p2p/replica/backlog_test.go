@@ -110,3 +110,16 @@ func TestBacklogIsQuietWhileAPeerCatchesUp(t *testing.T) {
 		require.Zero(t, counter(t, p.registry, "allegro_certified_expired_total"))
 	})
 }
+
+// The peer's chain node has failed for five minutes, and then reports that the payment is still not executed.
+func TestBacklogCountsTheTimeBeforeALaneIsRead(t *testing.T) {
+	p := newBacklogPeer(t, 1_000)
+	tx := p.tx(0, 0, "")
+	p.block(1_000)
+	p.certify(tx)
+	p.now = 1_300
+	require.Empty(t, p.Backlog().Oldest)
+	p.block(1_300)
+	p.readLanes(tx)
+	require.Equal(t, 5*time.Minute, p.Backlog().Age)
+}
