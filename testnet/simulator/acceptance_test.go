@@ -91,8 +91,11 @@ func (w *world) pendingDebits(p *payment) int64 {
 // validator counts as honest for the time before it has turned.
 func (w *world) isShared(p *payment) bool {
 	return slices.ContainsFunc(w.payments.bySender[p.Sender], func(q *payment) bool {
-		members := q.epoch.members
-		return (q == p || slices.Contains(w.predecessors(q), p)) &&
+		members, below := q.epoch.members, q
+		for below != nil && below != p { // the chain may have executed them since the acceptance
+			below = w.payments.byID[below.Prev]
+		}
+		return below == p &&
 			(isQuorum(q.epoch.committee, func(i int) bool { return q.votes[i] != nil && !members[i].dishonest }) ||
 				slices.ContainsFunc(members, func(v *host) bool { return !q.proved[v].IsZero() }))
 	})

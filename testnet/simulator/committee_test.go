@@ -28,10 +28,9 @@ type epoch struct {
 	predecessor *epoch
 	successor   *epoch // the proposal that is chosen at the newest block, or nil
 	void        bool   // it can no longer be chosen
-	stored      bool   // a validator has the proposal on its disk
-	// byHand means that an operator has approved the proposal without the validator, which may thus lack it.
-	byHand bool
-	held   map[*boot]time.Time // since when validators have certainly held the proposal
+	stored      bool   // a validator has approved the proposal, and has it on its disk
+
+	held map[*boot]time.Time // since when validators have certainly held the proposal
 }
 
 // addEpoch records a committee. newKeys holds the vote keys that its members do not use yet. mu must be held.

@@ -111,14 +111,13 @@ func (w *world) approveAll(operators []*host, next *epoch) {
 func (w *world) approveByHand(h *host, next *epoch, units uint64) {
 	input := tempo.EncodeTransferWithMemo(fastpay.ApprovalAddress(next.predecessor.committee.ID()), uint256.NewInt(units), next.proposal)
 	w.log("the operator of %s approves %s with %d units", h.name, short(next.proposal), units)
-	w.locked(func() { next.byHand = next.byHand || units > 0 })
 	w.transact(h.account, tx76.Call{To: &w.feeToken, Input: input})
 }
 
 // mayAwaitProposal reports whether a validator may have lacked an approved proposal since a time, and thus have decided
 // at an older block. mu must be held.
 func (w *world) mayAwaitProposal(h *host, old *epoch, since time.Time) bool {
-	return slices.ContainsFunc(w.epochs, func(e *epoch) bool { return e.predecessor == old && e.byHand && !isBefore(e.held[h.boot()], since) })
+	return slices.ContainsFunc(w.epochs, func(e *epoch) bool { return e.predecessor == old && e.stored && !isBefore(e.held[h.boot()], since) })
 }
 
 // awaitChoice waits until the election of a committee's successor is over, and returns the successor or nil. Users pay

@@ -91,7 +91,7 @@ func (w *world) signingFault(h *host, e *epoch) string {
 		return "no quorum has been running since it started"
 	case !b.abstains[e].IsZero() && now.Sub(b.abstains[e]) > time.Second:
 		return "it has received a vote of its own that its disk has lost"
-	case node != nil && node.mode == rewound && node.height < h.decidedAt+w.finalityLag:
+	case node != nil && node.mode == rewound && node.height-min(node.height, w.finalityLag) < h.decidedAt:
 		return "its node is behind the blocks of its earlier votes"
 	}
 	return ""
