@@ -170,7 +170,8 @@ func tipRaise(missed, left uint64) int {
 func (l *vaultBatcher) reprice(ctx context.Context, first *unsettled) {
 	raise := int(l.raise.Load())
 	stalled := min(first.turns, l.turnsSince(l.lastBlock)) // turns in which other validators had no success either
-	leftOut := l.missed > 0 || l.outbid || stalled > 0
+	passedOver := first.turns > 0 && first.backoff == 0    // blocks may have had room only for smaller batches
+	leftOut := l.missed > 0 || l.outbid || stalled > 0 || passedOver
 	if !leftOut && raise == 0 || l.turnsSince(l.priced) == 0 {
 		return
 	}
