@@ -456,3 +456,14 @@ func certificate(p *testnet.Peer, id fastpay.ID, signer int) (c *fastpay.Certifi
 	p.Replica.Read(func(b *fastpay.Board) { c, ok = b.Certificate(id, signer) })
 	return c, ok
 }
+
+// signer returns a validator's signer index.
+func (v *virtual) signer(name string) int {
+	id := v.Committee().ID()
+	for i := range v.Committee().Len() {
+		if v.File().MemberName(id, i) == name {
+			return i
+		}
+	}
+	return -1
+}

@@ -199,17 +199,6 @@ func forSeeds(t *testing.T, run func(t *testing.T, ctx context.Context, seed uin
 	}
 }
 
-// signer returns a validator's signer index.
-func (v *virtual) signer(name string) int {
-	id := v.Committee().ID()
-	for i := range v.Committee().Len() {
-		if v.File().MemberName(id, i) == name {
-			return i
-		}
-	}
-	return -1
-}
-
 // pay makes a payment of whole dollars.
 func pay(t *testing.T, ctx context.Context, from, to *testnet.Peer, dollars uint64) fastpay.ID {
 	t.Helper()
