@@ -182,10 +182,10 @@ func (w *world) transactionFault(s *submission) string {
 		}
 	}
 	switch voted := p.votes[slices.Index(p.epoch.members, s.host)] != nil; {
-	case !s.host.awake(s.at.Add(-w.viewLag()), s.at.Add(time.Second)):
+	case !s.host.awake(s.at.Add(-w.viewLag()), s.at):
 	case w.fees && len(voided) > maxUnchecked:
 		return "its payer has moved the money away"
-	case s.unfunded && p.Seq > 0 && !voted && s.host.awake(p.seen, s.at):
+	case s.unfunded && p.Seq > 0 && !voted && s.host.awake(p.seen, s.at.Add(time.Second)):
 		return "it has not voted for it, and the payer's balance does not cover it"
 	}
 	return ""
@@ -223,7 +223,7 @@ func (w *world) batchFault(s *submission) string {
 		case n >= 1 && isNext && len(p.Parents) == 0 && w.chain.periods(p.Sender, frozen).cover(since, s.at) && h.awake(since, s.at) &&
 			!slices.ContainsFunc(s.earlier(h.submissions), func(e *submission) bool { return e.height+2 >= s.height && !slices.Contains(before, e) }):
 			return "the vault has skipped " + short(p.id) + " before, and still does"
-		case n >= 1 && before[n-1].height < s.height && max(s.tip, before[n-1].tip) == usualTip && w.wealthy() && s.gas > vaultlist.BlockGas-4*burnedGas &&
+		case n >= 1 && max(s.tip, before[n-1].tip) == usualTip && w.wealthy() && s.gas > vaultlist.BlockGas-4*burnedGas &&
 			w.contested.cover(before[n-1].at.Add(-w.blockTime), s.at) && h.sound(before[n-1].at, s.at) && !w.halts.touch(before[n-1].at, s.at):
 			return "other calls have displaced " + short(p.id) + " at this tip"
 		}

@@ -59,9 +59,12 @@ func (d *direct) checkVoided(ctx context.Context, h *attempt, c *fastpay.Committ
 // addOutflow adds a payment to the outflow of its lane, and returns that outflow.
 func (d *direct) addOutflow(tx *fastpay.Tx) *outflow {
 	o := d.outflows[tx.LaneID()]
-	if o == nil || tx.Seq() != o.next { // the lane is being submitted again
+	if o == nil || tx.Seq() < o.next { // the lane is being submitted again
 		o = new(outflow)
 		d.outflows[tx.LaneID()] = o
+	}
+	if tx.Seq() > o.next {
+		o.debits.Clear()
 		for below := d.open[tx.Envelope().Prev]; below != nil; below = d.open[below.tx.Envelope().Prev] {
 			o.debits.Add(&o.debits, new(below.tx.Debit()))
 		}
