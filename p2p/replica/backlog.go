@@ -22,9 +22,6 @@ type backlogEntry struct {
 	since time.Time
 }
 
-// maxSkipped limits the payments that one call of [Replica.Backlog] skips.
-const maxSkipped = 256
-
 // trackBacklog adds a payment to the backlog or removes it, according to its stage. The caller holds mu.
 func (r *Replica) trackBacklog(tx *fastpay.Tx, stage fastpay.Stage, now time.Time) {
 	waits := stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain
@@ -45,7 +42,8 @@ func (r *Replica) trackBacklog(tx *fastpay.Tx, stage fastpay.Stage, now time.Tim
 	}
 }
 
-// Backlog describes the certified payments that no block has executed. Its cost does not depend on their number.
+// Backlog describes the certified payments that no block has executed. It visits only the payments that it skips,
+// and the oldest of the others.
 //
 // A payment ages only up to the time of the newest block, so a peer whose chain node is behind does not count payments that
 // later blocks may have executed. For the same reason a payment is skipped until the node has reported on its lane.
@@ -56,15 +54,15 @@ func (r *Replica) Backlog() health.Backlog {
 	ageOf := func(since time.Time) time.Duration { return max(min(now.Sub(since), latest.Sub(since)), 0) }
 	queue := &r.backlog.waiting
 	var out health.Backlog
-	for range min(queue.Len(), maxSkipped) {
-		w := queue.Front().Value.(*backlogEntry)
+	for next := queue.Front(); next != nil; {
+		w := next.Value.(*backlogEntry)
+		next = next.Next()
 		id := w.tx.ID()
 		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch does not count as a change of the Board
 			r.trackBacklog(w.tx, stage, now)
 			continue
 		}
 		if r.board.Unread(id) {
-			queue.MoveToBack(queue.Front())
 			continue
 		}
 		deadline, _ := r.board.Deadline(id)

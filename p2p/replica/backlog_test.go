@@ -123,3 +123,14 @@ func TestBacklogCountsTheTimeBeforeALaneIsRead(t *testing.T) {
 	p.readLanes(tx)
 	require.Equal(t, 5*time.Minute, p.Backlog().Age)
 }
+
+func TestBacklogKeepsTheOrderOfSkippedPayments(t *testing.T) {
+	p := newBacklogPeer(t, 1_000)
+	txs := p.txs(2)
+	p.block(1_000)
+	p.certify(txs...)
+	p.readLanes(txs[1])
+	require.Equal(t, txs[1].ID().Hex(), p.Backlog().Oldest)
+	p.readLanes(txs[0])
+	require.Equal(t, txs[0].ID().Hex(), p.Backlog().Oldest)
+}
