@@ -74,9 +74,13 @@ func (d *direct) addOutflow(tx *fastpay.Tx) *outflow {
 	return o
 }
 
-// credits returns the sum of the open payments to an account that the node has accepted.
+// credits returns the sum of the open payments to an account that the node has accepted, and that therefore execute
+// before a payment that is submitted now. It is zero if the chain does not keep the order of submission.
 func (d *direct) credits(asset, account common.Address) *uint256.Int {
 	sum := new(uint256.Int)
+	if !d.cfg.InOrder {
+		return sum
+	}
 	for _, u := range d.open {
 		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset && !u.sent.time.IsZero() {
 			e := u.tx.Envelope()

@@ -18,3 +18,15 @@ func TestOutflowAcrossAGap(t *testing.T) {
 	require.Equal(t, 2, o.count)
 	require.EqualValues(t, 15, o.debits.Uint64())
 }
+
+func TestSubmittedCreditCountsOnlyIfItExecutesFirst(t *testing.T) {
+	s := newSettling(t)
+	credit := s.tx(0, 0, "")
+	s.certify(credit)
+	s.follow()
+	s.open[credit.ID()].sent.time = s.now
+	d := newDirect(s.Settler)
+	require.EqualValues(t, 5, d.credits(asset, credit.Recipient()).Uint64())
+	d.cfg.InOrder = false
+	require.Zero(t, d.credits(asset, credit.Recipient()).Uint64())
+}
