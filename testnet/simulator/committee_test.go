@@ -29,6 +29,7 @@ type epoch struct {
 	successor   *epoch // the proposal that is chosen at the newest block, or nil
 	void        bool   // it can no longer be chosen
 	stored      bool   // a validator has approved the proposal, and has it on its disk
+	approved    bool   // a quorum of its predecessor has approved the proposal at some block
 
 	held map[*boot]time.Time // since when validators have certainly held the proposal
 }

@@ -26,6 +26,7 @@ func (w *world) elect() {
 				return w.chain.approvals[approver{fastpay.ApprovalAddress(old.committee.ID()), addressOf(e.members[i].account)}] == next.proposal
 			})
 		}
+		next.approved = next.approved || approves(old)
 		switch {
 		case next.void, old.successor == next, old.successor != nil && old.end <= chainNow(), !approves(old), !approves(next):
 		case next.committee.Start() < chainNow()+w.maxLife:
@@ -117,7 +118,7 @@ func (w *world) approveByHand(h *host, next *epoch, units uint64) {
 // mayAwaitProposal reports whether a validator may have lacked an approved proposal since a time, and thus have decided
 // at an older block. mu must be held.
 func (w *world) mayAwaitProposal(h *host, old *epoch, since time.Time) bool {
-	return slices.ContainsFunc(w.epochs, func(e *epoch) bool { return e.predecessor == old && e.stored && !isBefore(e.held[h.boot()], since) })
+	return slices.ContainsFunc(w.epochs, func(e *epoch) bool { return e.predecessor == old && e.approved && !isBefore(e.held[h.boot()], since) })
 }
 
 // awaitChoice waits until the election of a committee's successor is over, and returns the successor or nil. Users pay

@@ -28,8 +28,10 @@ func (w *world) checkSettlement() {
 				w.failLocked(checkAccepted, failure, w.describe(p), party)
 			} else if party := w.responsibleForCertified(p); party != "" && !w.mayBeVoid(p) {
 				w.failLocked(checkCertified, failure, w.describe(p), party)
-			} else if !p.accepted.IsZero() {
+			} else if !p.accepted.IsZero() && w.isExcepted(p) {
 				w.result.counts["accepted payments lost to an exception"]++
+			} else if !p.accepted.IsZero() {
+				w.result.counts["accepted payments lost while nobody could settle"]++
 			}
 		}
 	})
