@@ -110,6 +110,18 @@ func newCommittee(s scheme, body committeeBody) (*Committee, error) {
 	return c, nil
 }
 
+// ParseCommittee decodes and validates the result of [Committee.Encode]. That does not make it a committee of any network.
+func ParseCommittee(raw []byte) (*Committee, error) {
+	var body committeeBody
+	if err := decode("committee", raw, &body); err != nil {
+		return nil, err
+	}
+	return body.committee()
+}
+
+// Encode returns the canonical bytes.
+func (c *Committee) Encode() []byte { return encode(&c.body) }
+
 // QuorumOf returns the smallest weight that is more than two thirds of total: floor(2·total/3)+1.
 func QuorumOf(total uint64) uint64 { return 2*total/3 + 1 }
 

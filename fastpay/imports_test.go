@@ -49,7 +49,7 @@ func TestImportsAreTheAllowedOnes(t *testing.T) {
 	for _, path := range []string{
 		geth + "common", geth + "crypto", geth + "rlp", "github.com/holiman/uint256",
 		"github.com/allegro-p2p/allegro/tempo/tx76",
-		"bytes", "cmp", "crypto/ecdsa", "crypto/ed25519", "crypto/sha256", "encoding/binary", "encoding/json",
+		"bytes", "cmp", "crypto/ecdsa", "crypto/ed25519", "crypto/sha256", "encoding/binary", "encoding/hex", "encoding/json",
 		"errors", "fmt", "io", "maps", "math", "math/big", "reflect", "slices", "sort", "strings", "sync", "sync/atomic", "weak",
 	} {
 		allowed[path] = true

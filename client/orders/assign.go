@@ -77,16 +77,11 @@ func (t *batch) rematch(id fastpay.ID, s *storedOrder, note common.Hash) error {
 		return err
 	}
 	f := paymentState{id: id}
-	t.book.cfg.Replica.Read(func(board *fastpay.Board) {
-		f.height = board.Latest().Number
-		if len(s.QC) > 0 {
-			f.qc = parseQC(board, id, s.QC)
-		}
-	})
+	t.book.cfg.Replica.Read(func(board *fastpay.Board) { f.height = board.Latest().Number })
 	if s.State != Reversed {
 		if err := t.checkPaidInFull(&openOrder{storedOrder: s}, f); err != nil {
 			return err
 		}
 	}
-	return t.write.put(id, s)
+	return t.put(id, s)
 }

@@ -13,7 +13,7 @@ import (
 type batch struct {
 	book   *Book
 	write  changes
-	queued []queuedMessage
+	queued []batchMessage
 	// paid holds the totals of the requests that this batch changes.
 	paid map[paidFor]uint256.Int
 	// queryNode is set if a payment has started to wait for its lane to be read. The node is queried once per payment,
@@ -31,9 +31,9 @@ func (b *Book) newBatch() *batch {
 	return &batch{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
 }
 
-type queuedMessage struct {
+type batchMessage struct {
 	queue queueKey
-	undelivered
+	queuedMessage
 }
 
 // commit syncs the changes and then queues their messages.
@@ -55,10 +55,7 @@ func (t *batch) commit() error {
 	}
 	b.events.publish()
 	for _, m := range t.queued {
-		b.queue(m.queue, m.undelivered)
-	}
-	if len(t.queued) > 0 {
-		b.queued.Notify()
+		b.outbox.add(m.queue, m.queuedMessage)
 	}
 	return nil
 }
@@ -109,13 +106,10 @@ func (t *batch) consider(f paymentState) error {
 	delete(b.waiting, f.id)
 	delete(b.outOfOrder, f.id)
 	o := &openOrder{storedOrder: &storedOrder{
-		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: &env.Amount, Fee: env.Fee, Note: env.Note,
-		Seq: &env.Seq, At: d.At, Rule: d.Rule, Reason: d.Reason, Time: paymentTime(w.certified, f).UnixMicro(),
+		Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: new(env.Amount), Fee: env.Fee, Note: env.Note,
+		Seq: new(env.Seq), At: d.At, Rule: d.Rule, Reason: d.Reason, Time: paymentTime(w.certified, f).UnixMicro(),
 	}}
 	t.needsSave = t.needsSave || !f.payment.Stage.Executed()
-	if f.qc != nil { // otherwise it is final and will not need to be restored
-		o.QC = f.qc.Encode()
-	}
 	return t.accept(o, f)
 }
 
@@ -134,6 +128,11 @@ func (t *batch) accept(o *openOrder, f paymentState) error {
 	b := t.book
 	o.Number, o.State, o.Stage = b.nextOrder, Accepted, f.payment.Stage
 	b.nextOrder++
+	if f.qc != nil { // otherwise it is final and will not need to be restored
+		if err := t.putQC(o.storedOrder, f.qc); err != nil {
+			return err
+		}
+	}
 	if err := t.matchRequest(f.id, o.storedOrder, o.Note); err != nil {
 		return err
 	}
@@ -190,7 +189,7 @@ func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 		}
 		err = errors.Join(err, t.addMessage(o, f, KindReversed))
 	case o.Over:
-		err = t.write.put(f.id, o.storedOrder)
+		err = t.put(f.id, o.storedOrder)
 	}
 	b.count(o, stage)
 	if o.Over {
@@ -203,21 +202,19 @@ func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 // addMessage creates a message for an order and stores both.
 func (t *batch) addMessage(o *openOrder, f paymentState, kind Kind) error {
 	b := t.book
-	view := b.view(f.id, o.storedOrder)
-	m, err := b.newMessage(&view, kind, f.qc, f.height)
+	stored, err := b.newMessage(f.id, o.storedOrder, kind, f.height)
 	if err != nil {
 		return err
 	}
 	if kind == KindReversed || kind == KindFinal {
 		b.metrics.orders.WithLabelValues(string(o.State)).Inc()
 	}
-	stored := storedMessage{Kind: kind, Body: m.Body, At: m.At.UnixMicro()}
 	if b.cfg.Told {
 		t.enqueue(o.queue(), f.id, &stored)
 	}
 	o.Messages = append(o.Messages, stored)
 	b.events.add(t.write, f.id, kind)
-	return t.write.put(f.id, o.storedOrder)
+	return t.put(f.id, o.storedOrder)
 }
 
 // enqueue gives a message the next number and queues it when the batch commits.
@@ -225,5 +222,5 @@ func (t *batch) enqueue(l queueKey, id fastpay.ID, m *storedMessage) {
 	m.Number = t.book.nextMessage
 	t.book.nextMessage++
 	t.write.set(numberKey(storekey.ClientUndelivered, m.Number, id), []byte(m.Kind))
-	t.queued = append(t.queued, queuedMessage{l, undelivered{m.Number, messageKey{id, m.Kind}}})
+	t.queued = append(t.queued, batchMessage{l, queuedMessage{m.Number, id, m.Kind}})
 }

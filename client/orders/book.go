@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/acceptance"
@@ -17,7 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// DefaultKeep is a suggested value for [Config.Keep]. An order with its QC and messages uses about 5 KB.
+// DefaultKeep is a suggested value for [Config.Keep]. An order with its QC and messages uses about 2 KB.
 const DefaultKeep = 100_000
 
 // Config configures a [Book].
@@ -97,8 +98,10 @@ type Book struct {
 	certified bool // the policy can accept a payment before a block includes it
 	fetcher   Fetcher
 	saver     Saver
-	queued    wake.Signal // there are new messages
+	outbox    *outbox
 	rescan    wake.Signal // a scan is due although the Board has not changed
+
+	lastCommittee atomic.Pointer[fastpay.Committee] // caches [Book.committee]
 
 	mu          wake.Mutex // guards the fields below
 	payees      map[common.Address]bool
@@ -109,11 +112,6 @@ type Book struct {
 	awaiting    []laneTransfer            // unbounded, but every entry costs its sender money
 	outstanding map[common.Address]*tally // by asset
 	unsettled   int                       // number of the orders in outstanding
-	// undelivered holds the message queues. They are unbounded, because no message may be lost.
-	undelivered map[queueKey][]undelivered
-	retryNow    map[queueKey]bool              // queues whose backoff is to be canceled
-	failures    map[messageKey]deliveryFailure // failed attempts of undelivered messages
-	stopped     error                          // why delivery has stopped
 	nextWaiting uint64
 	nextOrder   uint64
 	nextMessage uint64
@@ -147,23 +145,6 @@ type waiting struct {
 	unproved  time.Time // since when it has been final without a QC, or zero
 }
 
-type messageKey struct {
-	id   fastpay.ID
-	kind Kind
-}
-
-// undelivered is a queued message that has not been acknowledged.
-type undelivered struct {
-	number uint64
-	messageKey
-}
-
-// deliveryFailure counts a message's failed attempts in this run.
-type deliveryFailure struct {
-	attempts int
-	problem  string
-}
-
 // Open restores a payee's book from its store. It starts nothing.
 func Open(cfg Config) (*Book, error) {
 	if err := cfg.Policy.Validate(); err != nil {
@@ -176,15 +157,18 @@ func Open(cfg Config) (*Book, error) {
 		cfg.Jitter = rand.Float64
 	}
 	b := &Book{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), queued: wake.NewSignal(), rescan: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), rescan: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
 		open: make(map[fastpay.ID]*openOrder), closed: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
-		outstanding: make(map[common.Address]*tally), undelivered: make(map[queueKey][]undelivered),
-		retryNow: make(map[queueKey]bool), failures: make(map[messageKey]deliveryFailure), outOfOrder: make(map[fastpay.ID]time.Time),
+		outstanding: make(map[common.Address]*tally), outOfOrder: make(map[fastpay.ID]time.Time),
 	}
+	b.outbox = newOutbox(b.metrics)
 	b.resolveCapabilities()
 	cfg.Replica.Read(func(board *fastpay.Board) { b.inVault = board.Rules().LaneKind() == fastpay.VaultLane })
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
 	if err := errors.Join(b.load(), b.loadIndexed(), b.loadMaxLag(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
+		return nil, fmt.Errorf("orders: %w", err)
+	}
+	if err := raiseFormat(cfg.Store); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	return b, nil
@@ -227,7 +211,7 @@ func (b *Book) load() error {
 		if !known || s == nil {
 			return fmt.Errorf("store is damaged: order %s has an undelivered message but is missing", id)
 		}
-		b.queue(s.queue(), undelivered{number, messageKey{id, Kind(value)}})
+		b.outbox.add(s.queue(), queuedMessage{number, id, Kind(value)})
 		b.nextMessage = number + 1
 		return nil
 	})
@@ -307,10 +291,4 @@ func (b *Book) step() (wait time.Duration, err error) {
 		err = errors.Join(b.decideAwaiting(), b.prune())
 	}
 	return g.wait, err
-}
-
-// queue appends a message to a queue. The caller holds mu.
-func (b *Book) queue(l queueKey, m undelivered) {
-	b.undelivered[l] = append(b.undelivered[l], m)
-	b.metrics.undelivered.Inc()
 }

@@ -371,7 +371,7 @@ func TestEvictedPaymentsStopWaiting(t *testing.T) {
 	})
 }
 
-// The first scan skips closed orders, so that a shop's history does not delay new payments.
+// The first scan skips closed and unchanged orders, so that a shop's history does not delay new payments.
 func TestTerminalPaymentsAreNotScannedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -389,7 +389,8 @@ func TestTerminalPaymentsAreNotScannedAgain(t *testing.T) {
 		s.close()
 
 		s = w.open()
-		require.Equal(t, 1, s.book.Look())
+		s.certify(w.tx(10, 5, ""))
+		require.Equal(t, 1, s.book.Look(), "only the new payment")
 		require.NoError(t, s.store.Close())
 	})
 }

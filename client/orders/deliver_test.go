@@ -516,3 +516,32 @@ func TestAtMostSixteenAtOnce(t *testing.T) {
 		s.close()
 	})
 }
+
+// The disk hangs after the first message, and the power fails after the last one.
+func TestDeliveryDoesNotWaitForTheDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, r, mem, released := newWorld(t), newReceiver(), vfs.NewCrashableMem(), make(chan struct{})
+		w.disk = errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if isLogSync(op) && len(r.list()) > 0 {
+				<-released
+			}
+			return nil
+		}))
+		s := w.start(nil)
+		s.block(0)
+		first := w.tx(1, 5, "")
+		second := w.next(1, first, 5)
+		s.certify(first, second)
+		s.close()
+
+		s = w.start(r)
+		delivered := r.list()
+		w.disk = mem.CrashClone(vfs.CrashCloneCfg{})
+		close(released)
+		s.close()
+		require.Equal(t, []string{message(first, orders.KindAccepted), message(second, orders.KindAccepted)}, delivered)
+
+		w.start(r).close()
+		require.Equal(t, slices.Repeat(delivered, 2), r.list())
+	})
+}

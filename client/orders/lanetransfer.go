@@ -180,7 +180,7 @@ func (t *batch) joinTransferOrder(tx *fastpay.Tx) (joined bool, err error) {
 		handled, err = b.cfg.Refunded(r.ID())
 	}
 	if err != nil || handled {
-		return true, errors.Join(err, t.write.put(r.ID(), s))
+		return true, errors.Join(err, t.put(r.ID(), s))
 	}
 	return true, t.rematch(r.ID(), s, s.Note)
 }

@@ -190,10 +190,15 @@ func (b *Book) show(id fastpay.ID) (Order, bool, error) {
 	if current, open := b.open[id]; open {
 		o.Stage = current.Stage
 	}
-	for i := range o.Messages {
-		m := &o.Messages[i]
-		tried := b.failures[messageKey{id, m.Kind}]
-		m.Attempts, m.Problem = tried.attempts, tried.problem
+	qc, err := b.qcFile(s)
+	if err != nil {
+		return Order{}, false, err
+	}
+	o.Messages = make([]Message, len(s.Messages))
+	for i := range s.Messages {
+		if o.Messages[i], err = b.render(id, s, &s.Messages[i], qc); err != nil {
+			return Order{}, false, err
+		}
 	}
 	err = b.addText(&o)
 	return o, err == nil, err

@@ -3,9 +3,11 @@ package orders
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // Kind is the type of a message.
@@ -33,7 +35,7 @@ type Message struct {
 }
 
 // MessageID returns the id by which receivers deduplicate a message.
-func MessageID(id fastpay.ID, kind Kind) string { return fmt.Sprintf("%s-%s", id.Hex(), kind) }
+func MessageID(id fastpay.ID, kind Kind) string { return id.Hex() + "-" + string(kind) }
 
 // Schema names the format of a message's body.
 const Schema = "allegro.order/v1"
@@ -85,31 +87,58 @@ func (m *Match) Document() *RequestDocument {
 	return &RequestDocument{m.Note, m.Asked.Dec(), m.PaidBefore.Dec(), m.Verdict, m.Late, m.Removed}
 }
 
-func (b *Book) document(o *Order, kind Kind, qc *fastpay.QC, height uint64, now time.Time) Document {
-	d := Document{
-		Schema: Schema, MessageID: MessageID(o.ID, kind), Kind: kind, TxID: o.ID.Hex(),
-		Payer: o.Payer.Hex(), Payee: o.Payee.Hex(), Asset: o.Asset.Hex(), Amount: o.Amount.Dec(), Note: o.Note.Hex(),
-		Stage: o.Stage, Rule: o.Decision.Rule, Reason: o.Decision.Reason, Transfer: o.Transfer, NoteText: o.NoteText,
-		Height: fmt.Sprint(height), UnixMicros: fmt.Sprint(now.UnixMicro()), PaidUnixMicros: fmt.Sprint(min(o.Time.UnixMicro(), now.UnixMicro())),
-	}
-	if o.Match != nil && !o.Match.Removed {
-		d.Request = o.Match.Document()
-	}
-	if qc != nil {
-		file := qc.File()
-		d.QC = &file
-	}
-	return d
+// snapshot holds the parts of a message that can change in its order afterwards. The order of its fields is part of the
+// store format.
+type snapshot struct {
+	Stage    fastpay.Stage
+	Height   uint64
+	Note     common.Hash
+	NoteText string
+	Request  *Match `rlp:"nil"`
 }
 
-func (b *Book) newMessage(o *Order, kind Kind, qc *fastpay.QC, height uint64) (Message, error) {
-	if err := b.addText(o); err != nil {
-		return Message{}, err
+// newMessage returns a message about an order's current state.
+func (b *Book) newMessage(id fastpay.ID, s *storedOrder, kind Kind, height uint64) (storedMessage, error) {
+	o := b.view(id, s)
+	if err := b.addText(&o); err != nil {
+		return storedMessage{}, err
 	}
-	now := b.cfg.Now()
-	body, err := json.Marshal(b.document(o, kind, qc, height, now))
-	if err != nil {
-		return Message{}, fmt.Errorf("writing the message %s of order %s: %w", kind, o.ID, err)
+	state := snapshot{Stage: s.Stage, Height: height, Note: s.Note, NoteText: o.NoteText}
+	if s.Match != nil && !s.Match.Removed {
+		state.Request = new(*s.Match)
 	}
-	return Message{Kind: kind, Body: body, At: now}, nil
+	return storedMessage{Kind: kind, At: b.cfg.Now().UnixMicro(), snapshot: state}, nil
+}
+
+// render converts a stored message to its public form. qc is the result of [Book.qcFile].
+func (b *Book) render(id fastpay.ID, s *storedOrder, m *storedMessage, qc *fastpay.QCFile) (out Message, err error) {
+	out = Message{Kind: m.Kind, Body: m.Body, At: time.UnixMicro(m.At)}
+	out.Attempts, out.Problem = b.outbox.failures(s.queue(), id, m.Kind)
+	if m.Delivered != 0 {
+		out.Delivered = time.UnixMicro(m.Delivered)
+	}
+	if len(out.Body) > 0 {
+		return out, nil
+	}
+	if out.Body, err = json.Marshal(m.document(id, s, qc)); err != nil {
+		return Message{}, fmt.Errorf("encoding message %s: %w", MessageID(id, m.Kind), err)
+	}
+	return out, nil
+}
+
+// document returns a message's body. Every later version must produce the same bytes for a stored message, so a new
+// field may appear only if the snapshot has a value for it.
+func (m *storedMessage) document(id fastpay.ID, s *storedOrder, qc *fastpay.QCFile) *Document {
+	state := &m.snapshot
+	d := &Document{
+		Schema: Schema, MessageID: MessageID(id, m.Kind), Kind: m.Kind, TxID: id.Hex(),
+		Payer: s.Payer.Hex(), Payee: s.Payee.Hex(), Asset: s.Asset.Hex(), Amount: s.Amount.Dec(), Note: state.Note.Hex(),
+		Stage: state.Stage, Rule: s.Rule, Reason: s.Reason, Transfer: s.Transfer, NoteText: state.NoteText, QC: qc,
+		Height: strconv.FormatUint(state.Height, 10), UnixMicros: strconv.FormatInt(m.At, 10),
+		PaidUnixMicros: strconv.FormatInt(min(s.paidAt().UnixMicro(), m.At), 10),
+	}
+	if state.Request != nil {
+		d.Request = state.Request.Document()
+	}
+	return d
 }

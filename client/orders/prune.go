@@ -1,6 +1,8 @@
 package orders
 
 import (
+	"encoding/binary"
+
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 )
@@ -11,24 +13,17 @@ func (b *Book) prune() error {
 	if b.cfg.Keep == 0 || excess <= 0 {
 		return nil
 	}
-	needed := make(map[fastpay.ID]bool, len(b.open))
-	for id := range b.open {
-		needed[id] = true
-	}
-	for _, queue := range b.undelivered {
-		for _, m := range queue {
-			needed[m.id] = true
-		}
-	}
+	needed := b.outbox.orders()
 	w, pruned := make(changes), 0
 	err := b.cfg.Store.Range([]byte{storekey.ClientOrderPosition}, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
 		id := fastpay.ID(key[9:])
-		if needed[id] {
+		if needed[id] || b.open[id] != nil {
 			return true, nil
 		}
 		pruned++
 		w.set(orderKey(id), nil)
 		w.remove(key)
+		w.remove(qcKey(binary.BigEndian.Uint64(key[1:9])))
 		return pruned < excess, nil
 	})
 	if err != nil || len(w) == 0 {

@@ -75,6 +75,9 @@ func (b *Book) RedeliverAll(ctx context.Context, r Redelivery) (messages int, er
 
 // redeliver queues the selected messages of some orders and returns their number. The caller holds mu.
 func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err error) {
+	if _, err := b.writeAcknowledgements(); err != nil { // their messages would appear to be queued
+		return 0, err
+	}
 	t := b.newBatch()
 	for _, id := range ids {
 		n, err := t.requeue(id, r)
@@ -86,7 +89,6 @@ func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err erro
 	if err := t.commit(); err != nil {
 		return 0, err
 	}
-	b.queued.Notify()
 	return messages, nil
 }
 
@@ -123,6 +125,6 @@ func (t *batch) requeue(id fastpay.ID, r Redelivery) (messages int, err error) {
 	if messages == 0 {
 		return 0, nil
 	}
-	b.retryNow[s.queue()] = true
-	return messages, t.write.put(id, s)
+	b.outbox.resume(s.queue())
+	return messages, t.put(id, s)
 }

@@ -1,9 +1,7 @@
 package orders
 
 import (
-	"cmp"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -17,7 +15,7 @@ type paymentState struct {
 	id      fastpay.ID
 	payee   common.Address
 	tx      *fastpay.Tx // nil for a transfer
-	qc      *fastpay.QC // nil if the wallet has none, or no message can be due
+	qc      *fastpay.QC // nil if the wallet has none, or the payment cannot be accepted now
 	payment acceptance.Payment
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
@@ -77,82 +75,18 @@ func (b *Book) scan() (result scanResult) {
 				result.wait, b.stale, b.rechecked = 0, false, now
 			}
 		}
-		seen := make(map[fastpay.ID]bool, len(ids))
-		for _, id := range ids {
-			if _, over := b.closed[id]; over || seen[id] {
-				continue
-			}
-			seen[id] = true
-			tx, held := board.Tx(id)
-			switch {
-			case !held:
-				delete(b.outOfOrder, id)
-				result.evicted = append(result.evicted, id)
-			case b.incoming(tx) || b.open[id] != nil:
-				result.states = append(result.states, b.stateOf(board, tx))
-			}
-		}
+		var candidates []candidate
+		candidates, result.evicted = b.candidates(board, ids)
 		// Order them under the same read, so that no payment can arrive in between and be overtaken.
-		b.sort(result.states)
-		result.states = b.deferOutOfOrder(board, result.states, behind, now)
+		sortCandidates(candidates)
+		candidates = b.deferOutOfOrder(board, candidates, behind, now)
+		result.states = make([]paymentState, len(candidates))
+		for i, c := range candidates {
+			result.states[i] = b.stateOf(board, c.tx)
+		}
 	})
 	b.closed = nil // only the first scan covers the whole Board, and must not delay new payments
 	return result
-}
-
-// incoming reports whether a payment brings money to the accounts. Withdrawals and payments between the accounts do not.
-func (b *Book) incoming(tx *fastpay.Tx) bool {
-	return b.payees[tx.Recipient()] && !b.payees[tx.Sender()]
-}
-
-// sort puts payments into the order in which they are decided. Open orders come first, because their settlement frees
-// limits. Waiting payments follow, then new ones. Payments of one lane stay in lane order, whichever arrived first.
-func (b *Book) sort(states []paymentState) {
-	lanes := make(map[common.Hash]uint64) // the first rank of each
-	for _, f := range states {
-		lane, rank := f.tx.LaneID(), b.rank(f.id)
-		if first, known := lanes[lane]; rank > 0 && (!known || rank < first) {
-			lanes[lane] = rank
-		}
-	}
-	rank := func(f paymentState) uint64 { return min(b.rank(f.id), lanes[f.tx.LaneID()]) }
-	slices.SortStableFunc(states, func(x, y paymentState) int {
-		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(x.tx.Seq(), y.tx.Seq()))
-	})
-}
-
-// orderingWait bounds how long a payment waits for its predecessors, so that a payer cannot be blocked forever.
-const orderingWait = 30 * time.Second
-
-// deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
-// That is the case if the predecessor's outcome has not been read from the node, or if the predecessor is unknown and
-// the wallet is still catching up.
-func (b *Book) deferOutOfOrder(board *fastpay.Board, states []paymentState, behind bool, now time.Time) []paymentState {
-	left := make(map[common.Hash]bool) // lanes with a deferred payment
-	scanned := make(map[fastpay.ID]bool, len(states))
-	for _, f := range states {
-		scanned[f.id] = true
-	}
-	return slices.DeleteFunc(states, func(f paymentState) bool {
-		if b.open[f.id] != nil || f.tx.Seq() == 0 {
-			return false
-		}
-		below, known := board.Tx(f.tx.Envelope().Prev)
-		early := !known && behind
-		if known && b.incoming(below) && b.open[below.ID()] == nil {
-			_, waits := b.outOfOrder[below.ID()]
-			early = board.Unread(below.ID()) || waits && !scanned[below.ID()]
-		}
-		if !early && !left[f.tx.LaneID()] {
-			return false
-		}
-		since, waits := b.outOfOrder[f.id]
-		if !waits {
-			since, b.outOfOrder[f.id] = now, now
-		}
-		left[f.tx.LaneID()] = now.Sub(since) < orderingWait
-		return left[f.tx.LaneID()]
-	})
 }
 
 // retryLimited returns the payments that wait for a limit. For those that are not shared yet, which are numerous under
@@ -170,17 +104,6 @@ func (b *Book) retryLimited() (ids []fastpay.ID) {
 	return ids
 }
 
-// rank sorts open orders first, then waiting payments by arrival, then new ones.
-func (b *Book) rank(id fastpay.ID) uint64 {
-	if b.open[id] != nil {
-		return 0
-	}
-	if w := b.waiting[id]; w != nil {
-		return 1 + w.number
-	}
-	return math.MaxUint64
-}
-
 // restorePayment adds the evicted payment of an open order to the Board again, which then reads its outcome from the
 // chain. Errors come from the store.
 func (b *Book) restorePayment(id fastpay.ID) error {
@@ -188,8 +111,12 @@ func (b *Book) restorePayment(id fastpay.ID) error {
 	if o == nil {
 		return nil // it was only waiting
 	}
+	encoded, err := b.encodedQC(o.storedOrder)
+	if err != nil {
+		return err
+	}
 	return b.cfg.Replica.Update(func(board *fastpay.Board) {
-		qc, err := board.Rules().ParseQC(o.QC)
+		qc, err := board.Rules().ParseQC(encoded)
 		if err == nil {
 			err = board.AddQC(qc)
 		}
@@ -210,9 +137,6 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	}
 	stage := f.payment.Stage
 	if b.open[f.id] != nil {
-		if stage.Terminal() {
-			f.qc = b.proofOf(board, f.id)
-		}
 		return f
 	}
 	f.payment.Proved = board.Proved(f.id)
@@ -225,7 +149,7 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	}
 	// Assembling a QC is costly. The outstanding amounts and the capacity, which are added later, can only forbid acceptance.
 	if f.payment.Proved && b.cfg.Policy.Decide(f.payment, acceptance.Outstanding{}).Accepted {
-		f.qc = b.proofOf(board, f.id)
+		f.qc, _ = board.QC(f.id) // it is proved
 	}
 	return f
 }
@@ -250,24 +174,3 @@ func (b *Book) readClosure(board *fastpay.Board, f *paymentState) {
 
 // maxClosure bounds the closure that a decision at CERTIFIED examines. A payment with a larger one waits for a block.
 const maxClosure = 256
-
-// proofOf returns a payment's QC from the Board, or else from its order, or nil. The Board may lack it after evicting
-// the payment and receiving it again.
-func (b *Book) proofOf(board *fastpay.Board, id fastpay.ID) *fastpay.QC {
-	qc, held := board.QC(id)
-	o := b.open[id]
-	if held || o == nil {
-		return qc
-	}
-	return parseQC(board, id, o.QC)
-}
-
-// parseQC verifies the QC that is stored with an order. It returns nil if that fails.
-func parseQC(board *fastpay.Board, id fastpay.ID, encoded []byte) *fastpay.QC {
-	qc, err := board.Rules().ParseQC(encoded)
-	if err != nil {
-		logger.Warnw("an order's QC no longer verifies; its messages are sent without it", "tx", id, "error", err)
-		return nil
-	}
-	return qc
-}

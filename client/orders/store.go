@@ -3,6 +3,7 @@ package orders
 import (
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -10,14 +11,13 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
-	json "github.com/go-json-experiment/json/v1" // like encoding/json, but several times faster for the messages' bodies
 	"github.com/holiman/uint256"
 )
 
 // closedMarker marks an order that can no longer change, so that Open need not read it.
 const closedMarker = 1
 
-// storedOrder is an order on disk.
+// storedOrder is an accepted order. It is stored as an [orderRecord]; the JSON names are those of store formats 1 and 2.
 type storedOrder struct {
 	Number   uint64          `json:"number"` // in the order of acceptance
 	Payer    common.Address  `json:"payer"`
@@ -32,7 +32,7 @@ type storedOrder struct {
 	Rule     int             `json:"rule"`
 	Reason   string          `json:"reason"`
 	Match    *Match          `json:"match,omitempty"`
-	QC       []byte          `json:"qc,omitempty"`   // canonical bytes
+	QC       []byte          `json:"qc,omitempty"`   // only until the order is converted; see moveQC
 	Over     bool            `json:"over,omitempty"` // the order is closed and can no longer change
 	Seq      *uint64         `json:"seq,omitempty"`  // nil for a transfer
 	Transfer *Transfer       `json:"transfer,omitempty"`
@@ -43,6 +43,8 @@ type storedOrder struct {
 	Assigned int64 `json:"assigned,omitempty"` // of the last assignment to a request
 	// Text is the text of Note, if it was known only from the request that the order was moved away from.
 	Text string `json:"text,omitempty"`
+
+	committee common.Hash // of the QC; zero if new messages have none
 }
 
 // paidAt returns [Order.Time].
@@ -56,9 +58,10 @@ func (s *storedOrder) paidAt() time.Time {
 type storedMessage struct {
 	Number    uint64          `json:"number"` // in the order of queuing
 	Kind      Kind            `json:"kind"`
-	Body      json.RawMessage `json:"body"`
+	Body      json.RawMessage `json:"body"`                // only in messages of store formats 1 and 2, which have no snapshot
 	At        int64           `json:"at"`                  // Unix microseconds
 	Delivered int64           `json:"delivered,omitempty"` // Unix microseconds; 0 if undelivered
+	snapshot  snapshot
 }
 
 func orderKey(id fastpay.ID) []byte { return append([]byte{storekey.ClientOrder}, id[:]...) }
@@ -78,25 +81,25 @@ func (c changes) set(key, value []byte) { c[string(key)] = append([]byte{}, valu
 
 func (c changes) remove(key []byte) { c[string(key)] = nil }
 
-func (c changes) put(id fastpay.ID, s *storedOrder) error {
-	data, err := json.Marshal(s)
+// put stores an order.
+func (t *batch) put(id fastpay.ID, s *storedOrder) error {
+	if err := t.moveQC(id, s); err != nil {
+		return err
+	}
+	data, err := s.encode()
 	if err != nil {
 		return fmt.Errorf("writing order %s: %w", id, err)
 	}
-	c[string(orderKey(id))] = data
+	t.write[string(orderKey(id))] = data
 	return nil
 }
 
-// parse decodes an order. It returns nil for a pruned one.
-func parse(id fastpay.ID, data []byte) (*storedOrder, error) {
-	if len(data) == 0 {
-		return nil, nil
+// stored returns the authoritative copy of an order, which is the one in memory while it is open. The caller holds mu.
+func (b *Book) stored(id fastpay.ID) (*storedOrder, bool, error) {
+	if o := b.open[id]; o != nil {
+		return o.storedOrder, true, nil
 	}
-	s := new(storedOrder)
-	if err := json.Unmarshal(data, s); err != nil || s.Amount == nil {
-		return nil, fmt.Errorf("store is damaged: unreadable order %s: %w", id, err)
-	}
-	return s, nil
+	return b.get(id)
 }
 
 // get reads an order. For a pruned order, s is nil and known is true.
@@ -124,7 +127,7 @@ func (b *Book) Paid(note common.Hash, asset common.Address) (sum uint256.Int, er
 	return sum, err
 }
 
-// view converts a stored order to its public form.
+// view converts a stored order to its public form, without the messages.
 func (b *Book) view(id fastpay.ID, s *storedOrder) Order {
 	o := Order{
 		ID: id, Payer: s.Payer, Payee: cmp.Or(s.Payee, b.cfg.Account), Asset: s.Asset, Amount: *s.Amount, Fee: s.Fee, Note: s.Note, State: s.State, Stage: s.Stage,
@@ -133,13 +136,6 @@ func (b *Book) view(id fastpay.ID, s *storedOrder) Order {
 	}
 	if s.Assigned != 0 {
 		o.Assigned = time.UnixMicro(s.Assigned)
-	}
-	for _, m := range s.Messages {
-		shown := Message{Kind: m.Kind, Body: m.Body, At: time.UnixMicro(m.At)}
-		if m.Delivered != 0 {
-			shown.Delivered = time.UnixMicro(m.Delivered)
-		}
-		o.Messages = append(o.Messages, shown)
 	}
 	return o
 }

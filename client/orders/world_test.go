@@ -65,8 +65,15 @@ func newWorld(t *testing.T) *world {
 		chain: make(map[common.Hash][]tx76.Outcome),
 		cfg:   orders.Config{Policy: acceptance.Policy{{At: fastpay.StageCertified}}, Told: true, Keep: 1_000, Jitter: func() float64 { return 0 }},
 	}
+	w.useEpoch(1)
+	return w
+}
+
+// useEpoch makes the committee of an epoch the network's only one.
+func (w *world) useEpoch(epoch uint64) {
+	t := w.t
 	var err error
-	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{
+	w.committee, err = fastpay.NewCommittee(1337, epoch, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{
 		{Key: [32]byte(w.vote.Public().(ed25519.PublicKey)), Weight: 1},
 	})
 	require.NoError(t, err)
@@ -77,7 +84,6 @@ func newWorld(t *testing.T) *world {
 		MinSettle:  60, DefaultLife: 600, MaxLife: 86_400,
 	})
 	require.NoError(t, err)
-	return w
 }
 
 func (w *world) payer(i int) *ecdsa.PrivateKey {

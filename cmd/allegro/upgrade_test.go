@@ -25,12 +25,14 @@ func TestValidatorsUpgradeOneByOne(t *testing.T) {
 	} {
 		t.Run(commit, func(t *testing.T) {
 			l, current := startOlderNetwork(t, commit)
+			order := l.finalOrder("bob")
 			for _, name := range l.Names() {
 				require.NoError(t, l.Stop(l.ctx, name))
 				require.NoError(t, current.Start(l.ctx, name))
 				l.pay("alice", "bob", "0.1", "certified")
 			}
 			l.Net = current
+			l.requireOrder("bob", order)
 			l.pay("bob", "alice", "1", "finalized")
 		})
 	}
@@ -42,6 +44,7 @@ func TestValidatorsUpgradeOneByOne(t *testing.T) {
 func TestValidatorsUpgradeFromTheFirstRelease(t *testing.T) {
 	t.Parallel()
 	l, current := startOlderNetwork(t, "311ca2d")
+	order := l.finalOrder("bob")
 	for _, name := range l.Names() { // validators come first
 		require.NoError(t, l.Stop(l.ctx, name))
 		require.NoError(t, current.Start(l.ctx, name))
@@ -49,9 +52,29 @@ func TestValidatorsUpgradeFromTheFirstRelease(t *testing.T) {
 	l.Net = current
 	l.wait("alice", "quorum")
 	l.wait("bob", "quorum")
+	l.requireOrder("bob", order)
 	l.pay("alice", "bob", "2", "finalized")
 	l.pay("bob", "alice", "1", "finalized")
 	l.requireBalances(map[string]string{"alice": "13000000", "bob": "7000000"})
+}
+
+// finalOrder waits until a wallet's only order is final, and returns its JSON fields.
+func (l *lab) finalOrder(name string) map[string]any {
+	l.t.Helper()
+	var list struct{ Orders []map[string]any }
+	require.Eventually(l.t, func() bool {
+		l.read(name, &list, "orders", "list")
+		return len(list.Orders) == 1 && list.Orders[0]["state"] == "final"
+	}, patience, 100*time.Millisecond)
+	return list.Orders[0]
+}
+
+// requireOrder checks that a wallet still reports all fields of an order.
+func (l *lab) requireOrder(name string, want map[string]any) {
+	l.t.Helper()
+	var got map[string]any
+	l.read(name, &got, "orders", "show", want["tx_id"].(string))
+	require.Subset(l.t, got, want)
 }
 
 // startOlderNetwork starts four validators with the program of a commit, and settles a payment of $1 from

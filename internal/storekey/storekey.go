@@ -52,6 +52,8 @@ const (
 	ClientTransferPayee  = "Xa" // account → first unread block, or 0 if the cursor applies
 
 	ClientOrder            = 't'  // tx id → incoming order, or empty after its details were pruned
+	ClientOrderQC          = 'C'  // order number → QC
+	ClientOrderCommittee   = 'W'  // committee id → committee of those QCs
 	ClientOrderPosition    = 'k'  // order number ‖ tx id → marker if the order is in a terminal stage, else empty
 	ClientUndelivered      = 'u'  // message number ‖ tx id → message kind
 	ClientEvent            = 'M'  // event number ‖ tx id → message kind

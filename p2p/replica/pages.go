@@ -47,8 +47,12 @@ func (p *pages) write(w *Write, log []byte) error {
 }
 
 func (p *pages) add(w *Write, log []byte) error {
-	page := binary.BigEndian.AppendUint32(make([]byte, 0, 4+len(log)), crc32.Checksum(log, checksum))
-	if err := w.Set(pageKey(p.next), append(page, log...)); err != nil {
+	key := pageKey(p.next)
+	page := w.batch.SetDeferred(len(key), 4+len(log)) // saves a copy
+	copy(page.Key, key)
+	binary.BigEndian.PutUint32(page.Value, crc32.Checksum(log, checksum))
+	copy(page.Value[4:], log)
+	if err := page.Finish(); err != nil {
 		return err
 	}
 	p.next++
@@ -70,7 +74,7 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 		}); err == nil {
 			err = p.upgrade(b, into)
 		}
-	case len(format) == 1 && format[0] == 2:
+	case len(format) == 1 && (format[0] == 2 || format[0] == 3): // they differ only in the orders of a wallet
 		err = p.load(b, into)
 	default:
 		return nil, fmt.Errorf("the store has format %x, which this version does not support: use the version that wrote it, or a later one", format)

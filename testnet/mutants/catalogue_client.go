@@ -78,7 +78,7 @@ var payees = []mutant{
 	behavior("accept-stored", "10: the closure's QCs are on disk before the payee is notified",
 		orderBatch.never("commit", "t.needsSave"), file("client/closures.go").skip("keepClosures", "if changes {")),
 	behavior("accept-in-order", "10: the payments of a lane are accepted in slot order",
-		orderScan.first("deferOutOfOrder", "return states"), orderScan.first("sort", "return")),
+		orderCandidates.first("deferOutOfOrder", "return candidates"), orderCandidates.first("sortCandidates", "return")),
 	decision("accept-covered", "10: in a vault, balances and credits cover the accepted closure",
 		vaultCover.never("payeeClosure", "rec.committee.traits.balanceReliable")),
 	decision("accept-exit", "10: in a vault, no acceptance on a balance that may have left",
@@ -118,9 +118,10 @@ var payees = []mutant{
 		orderBatch.never("updateOrder", "o.State == Accepted")),
 	behavior("message-sync", "10: a message is synced before it is delivered", orderBatch.never("commit", "true")),
 	behavior("message-retry", "10: a message is delivered until it is acknowledged",
-		file("client/orders/deliver.go").always("handleResult", "r.err == nil")),
-	behavior("message-reload", "10: undelivered messages survive a restart", orderBook.skip("load", "b.queue(")),
+		file("client/orders/deliver.go").always("deliverFrom", "err == nil")),
+	behavior("message-reload", "10: undelivered messages survive a restart", orderBook.skip("load", "b.outbox.add(")),
 	// The first message of a queue stays in place, because it may be in delivery.
 	behavior("message-order", "10: a payer's messages are delivered in order",
-		orderBook.first("queue", "if q := b.undelivered[l]; len(q) > 1 { q[1], m = m, q[1] }")),
+		file("client/orders/outbox.go").first("add",
+			"o.mu.Lock(); if q := o.queues[key]; q != nil && len(q.messages) > 1 { q.messages[1], m = m, q.messages[1] }; o.mu.Unlock()")),
 }

@@ -42,7 +42,7 @@ const (
 	laneTransfer    file = "client/orders/lanetransfer.go"
 	orderBatch      file = "client/orders/batch.go"
 	orderBook       file = "client/orders/book.go"
-	orderScan       file = "client/orders/scan.go"
+	orderCandidates file = "client/orders/candidates.go"
 	otherSigners    file = "client/othersigners.go"
 	payeeBatcher    file = "client/vault/batch.go"
 	payeeSettler    file = "client/settler.go"

@@ -1,0 +1,111 @@
+package orders
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// candidate is a payment that a scan may decide on.
+type candidate struct {
+	tx   *fastpay.Tx
+	rank uint64 // openRank, the position among the waiting payments from 1, or newRank
+}
+
+const (
+	openRank = 0
+	newRank  = math.MaxUint64
+)
+
+// candidates selects the payments that can become an order or change one, without duplicates. It also returns those that
+// the Board no longer has.
+func (b *Book) candidates(board *fastpay.Board, ids []fastpay.ID) (selected []candidate, evicted []fastpay.ID) {
+	seen := make(map[*fastpay.Tx]bool)
+	for _, id := range ids {
+		if _, over := b.closed[id]; over {
+			continue
+		}
+		tx, held := board.Tx(id)
+		if !held {
+			delete(b.outOfOrder, id)
+			evicted = append(evicted, id)
+			continue
+		}
+		if rank, relevant := b.rank(board, tx); relevant && !seen[tx] {
+			seen[tx], selected = true, append(selected, candidate{tx, rank})
+		}
+	}
+	return selected, evicted
+}
+
+// rank returns a payment's rank as a candidate, and reports whether it is one.
+func (b *Book) rank(board *fastpay.Board, tx *fastpay.Tx) (rank uint64, relevant bool) {
+	if o := b.open[tx.ID()]; o != nil {
+		stage := board.Stage(tx.ID())
+		return openRank, stage != o.Stage || stage.Terminal() // a failure can become final without changing the stage
+	}
+	if w := b.waiting[tx.ID()]; w != nil {
+		return 1 + w.number, b.incoming(tx)
+	}
+	return newRank, b.incoming(tx)
+}
+
+// incoming reports whether a payment brings money to the accounts. Withdrawals and payments between the accounts do not.
+func (b *Book) incoming(tx *fastpay.Tx) bool {
+	return b.payees[tx.Recipient()] && !b.payees[tx.Sender()]
+}
+
+// sortCandidates puts payments into the order in which they are decided. Open orders come first, because their settlement
+// frees limits. Waiting payments follow, then new ones. Payments of one lane stay in lane order, whichever arrived first.
+func sortCandidates(candidates []candidate) {
+	lanes := make(map[common.Hash]uint64) // the first rank of each, apart from open orders
+	for _, c := range candidates {
+		if first, known := lanes[c.tx.LaneID()]; c.rank != openRank && (!known || c.rank < first) {
+			lanes[c.tx.LaneID()] = c.rank
+		}
+	}
+	for i, c := range candidates {
+		candidates[i].rank = min(c.rank, lanes[c.tx.LaneID()])
+	}
+	slices.SortStableFunc(candidates, func(x, y candidate) int {
+		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(x.tx.Seq(), y.tx.Seq()))
+	})
+}
+
+// orderingWait bounds how long a payment waits for its predecessors, so that a payer cannot be blocked forever.
+const orderingWait = 30 * time.Second
+
+// deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
+// That is the case if the predecessor's outcome has not been read from the node, or if the predecessor is unknown and
+// the wallet is still catching up.
+func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, behind bool, now time.Time) []candidate {
+	left := make(map[common.Hash]bool) // lanes with a deferred payment
+	scanned := make(map[*fastpay.Tx]bool, len(candidates))
+	for _, c := range candidates {
+		scanned[c.tx] = true
+	}
+	return slices.DeleteFunc(candidates, func(c candidate) bool {
+		if c.rank == openRank || c.tx.Seq() == 0 {
+			return false
+		}
+		below, known := board.Tx(c.tx.Envelope().Prev)
+		early := !known && behind
+		if known && b.incoming(below) && b.open[below.ID()] == nil {
+			_, waits := b.outOfOrder[below.ID()]
+			early = board.Unread(below.ID()) || waits && !scanned[below]
+		}
+		if !early && !left[c.tx.LaneID()] {
+			return false
+		}
+		since, waits := b.outOfOrder[c.tx.ID()]
+		if !waits {
+			since, b.outOfOrder[c.tx.ID()] = now, now
+		}
+		left[c.tx.LaneID()] = now.Sub(since) < orderingWait
+		return left[c.tx.LaneID()]
+	})
+}
