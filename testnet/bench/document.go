@@ -105,6 +105,10 @@ type RunDocument struct {
 	SettleSeconds  float64         `json:"settled_after_seconds,omitempty"`
 	Certificates   int             `json:"certificates_checked"`
 	Curve          []float64       `json:"payments_per_second_by_tenths"`
+	Unnotified     int             `json:"payee_not_notified"`
+	// With separate processes, these are the CPU times per payment of one validator, and of its payer and payee together.
+	ValidatorCPU float64 `json:"validator_cpu_us,omitempty"`
+	WalletCPU    float64 `json:"wallet_cpu_us,omitempty"`
 }
 
 // Kinds of runs.

@@ -33,9 +33,11 @@ func (r *RunDocument) Facts() []Fact {
 		{"… of a dependent payment", r.Standing.text()},
 		{"Until the payee is notified", r.Told.text()},
 		{"… after the QC", r.After.text()},
+		{"… never notified", grouped(float64(r.Unnotified))},
 		{"Lost, of all payments", fmt.Sprintf("%d of %s", r.Lost, grouped(float64(r.Paid)))},
 		{"Refused", r.refused()},
 		{"CPU per payment", fmt.Sprintf("%s µs, of which signatures need %.0f %%", grouped(r.CPU), 100*r.SignatureShare)},
+		{"… by role, with --processes", r.roles()},
 		{"Allocated per payment", fmt.Sprintf("%.1f KiB", r.Allocated/1024)},
 		{"Sent per payment", fmt.Sprintf("%.1f KiB in %.1f messages", r.Sent/1024, r.Messages)},
 		{"Syncs per payment and validator", fmt.Sprintf("%.3g", r.Syncs)},
@@ -43,6 +45,14 @@ func (r *RunDocument) Facts() []Fact {
 		{"Heap afterwards", fmt.Sprintf("%.1f MiB", float64(r.Heap)/(1<<20))},
 		{"Certificates checked", grouped(float64(r.Certificates))},
 	}
+}
+
+// roles formats the CPU time per payment of each role.
+func (r *RunDocument) roles() string {
+	if r.WalletCPU == 0 {
+		return "–"
+	}
+	return fmt.Sprintf("validator %s µs, both wallets %s µs", grouped(r.ValidatorCPU), grouped(r.WalletCPU))
 }
 
 // refused formats the number of refused payments, and the reason for the first.

@@ -109,10 +109,9 @@ func withNetwork(ctx context.Context, cfg Config, do func(*Network) error) (err 
 	return do(n)
 }
 
-// perSecond returns the certified payments per second. If settlement took longer than the run, that time counts too.
+// perSecond returns the completed payments per second. If settlement took longer than the run, that time counts too.
 func (m *measured) perSecond() float64 {
-	run := m.For.Seconds()
-	return m.PerSecond() * run / (run + max(m.Late-settleGrace, 0).Seconds())
+	return float64(m.Completed) / (m.For + max(m.Late-settleGrace, 0)).Seconds()
 }
 
 // work describes the signatures that each payment required.
@@ -130,7 +129,10 @@ func (m *measured) document(f *Floor) RunDocument {
 		QC: m.QC.document(), Standing: m.Standing.document(), Told: m.Told.document(), After: m.After.document(),
 		CPU: each(us(u.CPU)), Allocated: each(float64(u.Allocated)), Sent: each(float64(u.Sent)), Messages: each(float64(u.Messages)),
 		Syncs: each(float64(u.Syncs)) / float64(m.cfg.Validators), Batch: w.Batch, Heap: m.Heap, SettleSeconds: m.Late.Seconds(), Certificates: m.certificates,
-		Curve: m.curve(),
+		Curve: m.curve(), Unnotified: m.Unnotified,
+	}
+	if m.cfg.Program != "" {
+		d.ValidatorCPU, d.WalletCPU = each(us(u.ValidatorCPU))/float64(m.cfg.Validators), each(us(u.LocalCPU))
 	}
 	if m.cfg.Settle {
 		d.Kind = kindSettled

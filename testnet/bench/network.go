@@ -59,7 +59,7 @@ type payer struct {
 	peer      string // that holds it
 	wallet    Wallet
 	address   common.Address
-	notified  bool   // a listener is notified when it is paid
+	notified  bool   // its payments are delivered to a listener
 	payee     *payer // nil in an existing network
 	order     client.Order
 	certified atomic.Uint64 // number of its certified payments
@@ -99,15 +99,15 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	clients := n.net.Clients()
 	n.payers = make([]*payer, cfg.Accounts)
 	for i, p := range clients {
-		// Consecutive accounts belong to different peers, so that the payee's peer has to verify each payment. A
-		// listener is notified only of payments to its wallet's first account, and only if another wallet pays.
-		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address(), notified: cfg.Tell && len(clients) > 1}
+		// Consecutive accounts belong to different peers, so that the payee's peer has to verify each payment.
+		n.payers[i] = &payer{peer: p.Name, wallet: p.Client, address: p.Client.Address()}
 		for j, key := range network.MoreKeys(p.Name) {
 			n.payers[i+(j+1)*len(clients)] = &payer{peer: p.Name, wallet: p.Client, address: crypto.PubkeyToAddress(key.PublicKey)}
 		}
 	}
 	for i, p := range n.payers {
 		p.payee = n.payers[(i+1)%len(n.payers)]
+		p.notified = cfg.Tell && p.payee.peer != p.peer // payments within a wallet are not orders
 		p.order = client.Order{From: p.address, To: p.payee.address, Asset: testnet.Asset, Amount: *uint256.NewInt(1)}
 	}
 	if err := n.payFirst(ctx); err != nil {

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/testnet/processes"
@@ -103,8 +104,9 @@ func (n *Network) fundWallets(grants []testnet.Grant) error {
 
 // remote is the metrics endpoint of a process.
 type remote struct {
-	ctx context.Context
-	url string
+	ctx  context.Context
+	url  string
+	role p2p.Role
 }
 
 // Gather implements [prometheus.Gatherer].
@@ -138,7 +140,7 @@ func (n *Network) findRemotes(ctx context.Context) error {
 	}
 	for _, row := range rows {
 		if row.Metrics != nil {
-			n.remotes = append(n.remotes, remote{context.WithoutCancel(ctx), *row.Metrics})
+			n.remotes = append(n.remotes, remote{context.WithoutCancel(ctx), *row.Metrics, p2p.Role(row.Role)})
 		}
 	}
 	return nil

@@ -15,6 +15,11 @@ type Result struct {
 	For time.Duration
 	// Certified is the number of payments that got their QC in that period.
 	Certified int
+	// Completed is the number of payments that were completed in that period. A payment is complete once its payer has the
+	// QC and, with [Config.Tell], its payee's application has been notified.
+	Completed int
+	// Unnotified is the number of certified payments of which the payee's application was never notified.
+	Unnotified int
 	// Begun is the number of payments that started in that period. The latencies are theirs.
 	Begun int
 	// Paid is the total number of payments, and Lost the number that never got a QC.
@@ -68,6 +73,12 @@ func (r *run) result(end time.Duration, used Usage, notifiedAt map[fastpay.ID]ti
 				out.Certified++
 			}
 		}
+		at, arrived := notifiedAt[rec.id]
+		if completed := max(rec.certified, at); rec.notified && !arrived {
+			out.Unnotified++
+		} else if completed >= r.ramp && completed < end {
+			out.Completed++
+		}
 		if rec.begun < r.ramp {
 			continue
 		}
@@ -77,7 +88,7 @@ func (r *run) result(end time.Duration, used Usage, notifiedAt map[fastpay.ID]ti
 		} else {
 			qc = append(qc, rec.certified-rec.begun)
 		}
-		if at, ok := notifiedAt[rec.id]; ok {
+		if arrived {
 			notified = append(notified, at-rec.begun)
 			after = append(after, max(at-rec.certified, 0))
 		}

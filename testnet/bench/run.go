@@ -28,6 +28,10 @@ type Load struct {
 	Most int
 	// Cold measures from the first payment on. Otherwise a ramp-up fills the queues first.
 	Cold bool
+
+	// inTurn makes the payers take turns, so that InFlight applies to all of them together. A payee accepts only a limited
+	// number of one payer's payments between two blocks.
+	inTurn bool
 }
 
 // Validate returns an error if the load is invalid for a number of accounts.
@@ -59,7 +63,7 @@ func (l *Load) ramp() (least, most time.Duration) {
 	switch {
 	case l.Cold:
 		return 0, 0
-	case l.Rate > 0:
+	case l.Rate > 0, l.inTurn:
 		return least, least
 	}
 	return least, max(least, l.For/2)
@@ -194,10 +198,14 @@ func (r *run) start(ctx context.Context) error {
 			return !r.full()
 		})
 	}
+	concurrent := groups
+	if r.load.inTurn {
+		concurrent = 1
+	}
 	for range r.load.InFlight {
-		for group := range groups {
+		for first := range concurrent {
 			paying.Go(func() {
-				for !r.over.Load() && ctx.Err() == nil && !r.full() {
+				for group := first; !r.over.Load() && ctx.Err() == nil && !r.full(); group = (group + concurrent) % groups {
 					if !r.pay(ctx, group, time.Now()) {
 						time.Sleep(refusedPause)
 					}
@@ -221,7 +229,7 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 			r.record(record{}, err)
 			return false
 		}
-		rec := record{id: id, dependent: i > 0, notified: p.payee != nil && p.payee.notified, begun: intended.Sub(r.begin)}
+		rec := record{id: id, dependent: i > 0, notified: p.notified, begun: intended.Sub(r.begin)}
 		stage, err := p.wallet.Wait(ctx, id, fastpay.StageCertified)
 		if err == nil && stage.Rank() >= fastpay.StageCertified.Rank() {
 			rec.certified = time.Since(r.begin)

@@ -15,16 +15,18 @@ import (
 func TestResult(t *testing.T) {
 	const s = time.Second
 	r := &run{load: Load{For: 2 * s}, ramp: s, refused: 2, refusal: errors.New("no money"), records: []record{
-		{id: fastpay.ID{1}, begun: 0, certified: s / 2},                    // before
-		{id: fastpay.ID{2}, begun: s / 2, certified: 3 * s / 2},            // begun before
-		{id: fastpay.ID{3}, begun: s, certified: 2 * s},                    // within
-		{id: fastpay.ID{4}, begun: s, certified: 3*s - 1, dependent: true}, // within
-		{id: fastpay.ID{5}, begun: 2 * s, certified: 9 * s / 2},            // certified after it
-		{id: fastpay.ID{6}, begun: 2 * s},                                  // never
+		{id: fastpay.ID{1}, begun: 0, certified: s / 2},                         // before
+		{id: fastpay.ID{2}, begun: s / 2, certified: 3 * s / 2, notified: true}, // begun before
+		{id: fastpay.ID{3}, begun: s, certified: 2 * s},                         // within
+		{id: fastpay.ID{4}, begun: s, certified: 3*s - 1, dependent: true},      // within
+		{id: fastpay.ID{5}, begun: 2 * s, certified: 9 * s / 2},                 // certified after it
+		{id: fastpay.ID{6}, begun: 2 * s},                                       // never
 	}}
 	out := r.result(3*s, Usage{CPU: 1}, map[fastpay.ID]time.Duration{{3}: 3 * s, {4}: 2 * s})
 	require.Equal(t, 3, out.Certified)
 	require.InDelta(t, 1.5, out.PerSecond(), 1e-9)
+	require.Equal(t, 1, out.Completed, "payment 2 is never delivered, and payment 3 too late")
+	require.Equal(t, 1, out.Unnotified)
 	require.Equal(t, 3, out.Begun)
 	require.Equal(t, 1, out.Lost)
 	require.Equal(t, 2, out.Refused)

@@ -44,18 +44,20 @@ func (t *target) text() string {
 
 // The rows. Both sides of a ratio come from the same run. A history has TableConfig.Payments payments.
 var (
-	ofCeiling         = &target{"Payments/s ÷ ceiling, many wallets, between two blocks", true, 0.8, ""}
+	ofCeiling         = &target{"Payments/s ÷ ceiling, many wallets, between two blocks", true, 0.6, ""}
 	ofCeilingSettled  = &target{"Payments/s ÷ ceiling, every payment settles", true, 0.5, ""}
 	ofCeilingAlone    = &target{"Payments/s ÷ ceiling, each wallet sends one payment at a time", true, 0.5, ""}
-	ofFastPay         = &target{"Payments/s ÷ those of FastPay's own benchmark", true, 1.8, ""}
-	aloneOfSkeleton   = &target{"p50 ÷ skeleton, one in flight", false, 1.6, ""}
+	ofFastPay         = &target{"Payments/s ÷ those of FastPay's own benchmark", true, 2, ""}
+	aloneOfSkeleton   = &target{"p50 ÷ skeleton, one in flight", false, 1.5, ""}
 	steadyOfSkeleton  = &target{"p50 ÷ skeleton, 30 a second", false, 1.4, ""}
-	halfOfSteady      = &target{"p50 at half of the maximum ÷ p50 at 30 a second", false, 4, ""}
+	halfOfSteady      = &target{"p50 at half of the maximum ÷ p50 at 30 a second", false, 3, ""}
 	aloneOfTrip       = &target{"p50 ÷ round trip, peers 50 ms apart, a single payment", false, 1.1, ""}
 	dependentOfTrip   = &target{"p50 ÷ round trip, a payment whose parent was just certified", false, 1.1, ""}
 	farOfNear         = &target{"Payments/s of many wallets, peers 50 ms apart ÷ on loopback", true, 0.9, ""}
 	notifiedAfter     = &target{"Payee notified after the QC, 15 payments/s, p99", false, 25, "ms"}
 	notifiedRestarted = &target{"… right after the payee's peer was restarted, with history", false, 25, "ms"}
+	notifiedBusy      = &target{"Payee notified after the QC at the maximum rate, p99", false, 100, "ms"}
+	allocated         = &target{"Allocated per payment by all peers, between two blocks", false, 25, "KiB"}
 	chainOfWallets    = &target{"Payments/s of one wallet, 32 in flight ÷ of 32 wallets", true, 0.7, ""}
 	manyOfFew         = &target{"Payments/s ÷ ceiling at 20 validators ÷ the same with fewer validators", true, 0.8, ""}
 	syncs             = &target{"Syncs per payment and validator at saturation", false, 1. / 64, ""}
@@ -70,7 +72,7 @@ var (
 // rows lists all rows in display order.
 var rows = []*target{
 	ofCeiling, ofCeilingSettled, ofCeilingAlone, ofFastPay, aloneOfSkeleton, steadyOfSkeleton, halfOfSteady, aloneOfTrip, dependentOfTrip, farOfNear,
-	notifiedAfter, notifiedRestarted, chainOfWallets, manyOfFew, syncs, idle, idleOfEmpty, restarted, disk, heapEach, lost,
+	notifiedAfter, notifiedRestarted, notifiedBusy, chainOfWallets, allocated, manyOfFew, syncs, idle, idleOfEmpty, restarted, disk, heapEach, lost,
 }
 
 // part measures a group of rows.
@@ -215,7 +217,7 @@ const busyInFlight = 4
 
 func (t *table) throughput(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell = false, false
+	cfg.Settle = false
 	// Each load gets a new network, so that unsettled payments of one do not slow the next.
 	all, floor, err := t.runIn(ctx, cfg, Load{InFlight: 1, For: t.For})
 	if err != nil {
@@ -230,6 +232,10 @@ func (t *table) throughput(ctx context.Context) error {
 	t.add(ofCeiling, t.share, "%s", most.figures(floor))
 	each := float64(most.Usage.Syncs) / float64(max(most.Certified, 1)) / float64(cfg.Validators)
 	t.add(syncs, each, "%d syncs, %d payments, %d validators", most.Usage.Syncs, most.Certified, cfg.Validators)
+	t.add(allocated, float64(most.Usage.Allocated)/1024/float64(max(most.Certified, 1)), "%d payments", most.Certified)
+	if len(most.After) > 0 {
+		t.add(notifiedBusy, ms(most.After.At(0.99)), "%s; %d never notified", most.After.figures(), most.Unnotified)
+	}
 	if t.fastPay == nil {
 		return nil
 	}
@@ -258,7 +264,7 @@ func (m *measured) figures(f *Floor) string {
 
 func (t *table) settled(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell = true, false
+	cfg.Settle = true
 	all, floor, err := t.runIn(ctx, cfg, t.busy())
 	if err != nil {
 		return err
@@ -270,8 +276,8 @@ func (t *table) settled(ctx context.Context) error {
 
 func (t *table) latency(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell = false, false
-	all, floor, err := t.runIn(ctx, cfg, Load{InFlight: 1, Payers: 1, For: t.For}, Load{Rate: SteadyRate, For: t.For}, Load{Rate: t.most / 2, For: t.For})
+	cfg.Settle = false
+	all, floor, err := t.runIn(ctx, cfg, Load{InFlight: 1, inTurn: true, For: t.For}, Load{Rate: SteadyRate, For: t.For}, Load{Rate: t.most / 2, For: t.For})
 	if err != nil {
 		return err
 	}
@@ -287,15 +293,21 @@ const farTrip = 50 * time.Millisecond
 
 func (t *table) distance(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell, cfg.RoundTrip = false, false, farTrip
-	all, floor, err := t.runIn(ctx, cfg, Load{InFlight: 1, Payers: 1, For: t.For}, Load{InFlight: 1, Payers: 2, Depth: 1, For: t.For}, t.busy())
+	cfg.Settle, cfg.RoundTrip = false, farTrip
+	all, floor, err := t.runIn(ctx, cfg, Load{InFlight: 1, inTurn: true, For: t.For}, t.busy())
 	if err != nil {
 		return err
 	}
-	alone, dependent := all[0].QC.At(0.5), all[1].Standing.At(0.5)
+	cfg.Tell = false // in ordinary accounts, a payee may wait for the block that executes a cited payment
+	chained, err := measure(ctx, cfg, Load{InFlight: 1, Payers: 2, Depth: 1, For: t.For})
+	if err != nil {
+		return err
+	}
+	t.noteLost(chained[0].Result)
+	alone, dependent := all[0].QC.At(0.5), chained[0].Standing.At(0.5)
 	t.add(aloneOfTrip, ratio(alone, farTrip), "%.1f ms; the skeleton takes %.1f ms", ms(alone), ms(floor.Alone.At(0.5)))
 	t.add(dependentOfTrip, ratio(dependent, farTrip), "%.1f ms", ms(dependent))
-	t.add(farOfNear, all[2].perSecond()/t.most, "%.0f/s ÷ %.0f/s", all[2].perSecond(), t.most)
+	t.add(farOfNear, all[1].perSecond()/t.most, "%.0f/s ÷ %.0f/s", all[1].perSecond(), t.most)
 	return nil
 }
 
@@ -304,7 +316,7 @@ const notifyRate = 15
 
 func (t *table) notification(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell, cfg.Accounts = true, true, cfg.Clients // so that every account has a listener
+	cfg.Settle, cfg.Tell, cfg.Accounts = true, true, cfg.Clients
 	all, _, err := t.runIn(ctx, cfg, Load{Rate: notifyRate, For: 2 * t.For})
 	if err != nil {
 		return err
@@ -320,7 +332,7 @@ func (l Latencies) figures() string {
 
 func (t *table) chain(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell = false, false
+	cfg.Settle, cfg.Tell = false, false // a payee accepts only 256 of one payer's payments between two blocks
 	const inFlight = 32
 	wallets := min(inFlight, cfg.Accounts)
 	all, _, err := t.runIn(ctx, cfg, Load{InFlight: inFlight, Payers: 1, For: t.For}, Load{InFlight: inFlight / wallets, Payers: wallets, For: t.For})
@@ -337,7 +349,7 @@ const manyValidators = 20
 
 func (t *table) validators(ctx context.Context) error {
 	cfg := t.Config
-	cfg.Settle, cfg.Tell, cfg.Validators = false, false, manyValidators
+	cfg.Settle, cfg.Validators = false, manyValidators
 	all, floor, err := t.runIn(ctx, cfg, t.busy())
 	if err != nil {
 		return err

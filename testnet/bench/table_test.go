@@ -17,14 +17,14 @@ import (
 func TestRows(t *testing.T) {
 	tab := &table{samples: make(map[*target][]sample)}
 	for _, value := range []float64{0.9, 0.7, 0.85, 0.75} {
-		tab.add(ofCeiling, value, "%g", value)
+		tab.add(manyOfFew, value, "%g", value)
 		tab.add(aloneOfTrip, 1+value/10, "%g", value)
 	}
 	tab.add(notifiedAfter, 25, "all")
 	require.Equal(t, []RowDocument{
-		{Name: ofCeiling.name, Value: 0.75, Values: []float64{0.7, 0.75, 0.85, 0.9}, Target: "≥ 0.8", Met: false, Figures: "0.75"},
 		{Name: aloneOfTrip.name, Value: 1.085, Values: []float64{1.07, 1.075, 1.085, 1.09}, Target: "≤ 1.1", Met: true, Figures: "0.85"},
 		{Name: notifiedAfter.name, Value: 25, Values: []float64{25}, Unit: "ms", Target: "≤ 25 ms", Met: true, Figures: "all"},
+		{Name: manyOfFew.name, Value: 0.75, Values: []float64{0.7, 0.75, 0.85, 0.9}, Target: "≥ 0.8", Met: false, Figures: "0.75"},
 	}, tab.document())
 }
 

@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -18,13 +19,15 @@ type Usage struct {
 	Syncs     uint64 // of the validators' journals
 	Votes     uint64
 	Batches   uint64 // of votes, each with one signature
+	// LocalCPU is the part of CPU that this process has used, and ValidatorCPU that of the validators that run as processes.
+	LocalCPU, ValidatorCPU time.Duration
 }
 
 // since returns the usage since an earlier reading.
 func (u Usage) since(before Usage) Usage {
 	return Usage{
 		u.CPU - before.CPU, u.Allocated - before.Allocated, u.Sent - before.Sent, u.Messages - before.Messages, u.Syncs - before.Syncs,
-		u.Votes - before.Votes, u.Batches - before.Batches,
+		u.Votes - before.Votes, u.Batches - before.Batches, u.LocalCPU - before.LocalCPU, u.ValidatorCPU - before.ValidatorCPU,
 	}
 }
 
@@ -44,6 +47,7 @@ func (n *Network) usage() (Usage, error) {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
 	u := Usage{CPU: processTime(), Allocated: memory.TotalAlloc}
+	u.LocalCPU = u.CPU
 	u.Sent, u.Messages = n.wire.Sent()
 	if n.net == nil {
 		return u, nil // an existing network, whose metrics are not available
@@ -54,8 +58,12 @@ func (n *Network) usage() (Usage, error) {
 		}
 	}
 	for _, r := range n.remotes {
+		before := u.CPU
 		if err := u.add(r); err != nil {
 			return u, fmt.Errorf("metrics at %s: %w", r.url, err)
+		}
+		if r.role == p2p.RoleValidator {
+			u.ValidatorCPU += u.CPU - before
 		}
 	}
 	return u, nil
