@@ -322,6 +322,8 @@ type LaneQuestion struct {
 	NonceKey uint256.Int
 	// Balance is set if a closure waits for the payer's balance: see [Board.NoteHolding].
 	Balance bool
+	// Urgent is set if a promised or certified payment waits for the answer.
+	Urgent bool
 }
 
 // Questions returns up to max lanes to read from the chain node: lanes that were never read, or that have payments
@@ -359,7 +361,7 @@ func (b *Board) Questions(max int) []LaneQuestion {
 	out := make([]LaneQuestion, min(len(open), max))
 	for i := range out {
 		l := open[i].lane.lane
-		out[i] = LaneQuestion{l, l.NonceKey(open[i].rec.committee), open[i].lane.holdingWanted}
+		out[i] = LaneQuestion{l, l.NonceKey(open[i].rec.committee), open[i].lane.holdingWanted, open[i].rec.protected()}
 	}
 	return out
 }

@@ -5,6 +5,7 @@ package testnet_test
 import (
 	"bytes"
 	"context"
+	"crypto/ecdsa"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -19,6 +20,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -482,4 +484,27 @@ func TestPaymentAboveAGapIsResent(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A payee reads new payers' lanes in small groups. It must not leave the later groups until the next block.
+func TestManyNewPayersAreAcceptedBeforeTheBlock(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		var keys []*ecdsa.PrivateKey
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
+			cfg.Manual, cfg.MoreAccounts = true, 80
+			keys = cfg.MoreKeys("alice")
+			cfg.EditClient = func(_ string, c *client.Config) { c.Policy = acceptance.Policy{{At: fastpay.StageCertified}} }
+		})
+		defer v.close(t)
+		bob := v.Peer("bob")
+		for _, key := range keys {
+			order := client.Order{From: crypto.PubkeyToAddress(key.PublicKey), To: bob.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(1)}
+			_, err := v.Peer("alice").Client.Pay(ctx, order)
+			require.NoError(t, err)
+		}
+		require.Eventually(t, func() bool {
+			return metric(t, bob, "allegro_orders_total", nil) == float64(len(keys))
+		}, 3*time.Second, 100*time.Millisecond)
+	})
 }

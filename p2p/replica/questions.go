@@ -55,7 +55,8 @@ func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
 		var at fastpay.Block
 		var questions []fastpay.LaneQuestion
 		r.Read(func(b *fastpay.Board) { at, questions = b.Finalized(), b.Questions(limit) })
-		full := len(questions) == limit
+		// Between blocks, only lanes with promised or certified payments justify a further read.
+		more := len(questions) == limit && (limit == maxQuestions || questions[limit-1].Urgent)
 		questions = slices.DeleteFunc(questions, func(q fastpay.LaneQuestion) bool { return asked[q.Lane] })
 		if len(questions) == 0 {
 			return nil
@@ -70,8 +71,11 @@ func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
 				break
 			}
 		}
-		if err := errors.Join(errs...); err != nil || !full || limit < maxQuestions || r.hasNewBlock() {
+		if err := errors.Join(errs...); err != nil || !more || r.hasNewBlock() {
 			return err
+		}
+		if limit == maxUrgent && wake.Sleep(ctx, urgentPause) != nil {
+			return ctx.Err()
 		}
 	}
 }
