@@ -98,7 +98,7 @@ func (t *batch) consider(f paymentState) error {
 			if d.Limited && f.payment.Unshared && b.cfg.Share != nil {
 				b.cfg.Share(f.id)
 			}
-			w.decision, w.unshared = d, f.payment.Unshared
+			w.decision, w.unshared, w.tooDeep = d, f.payment.Unshared, f.tooDeep
 			b.waiting[f.id] = w
 		}
 		return nil

@@ -140,6 +140,7 @@ type waiting struct {
 	number   uint64 // order of arrival
 	decision acceptance.Decision
 	unshared bool // see [acceptance.Payment.Unshared]
+	tooDeep  bool // see [paymentState]
 	// certified is when the payment was first seen with a quorum, or zero.
 	certified time.Time
 	unproved  time.Time // since when it has been final without a QC, or zero

@@ -608,3 +608,21 @@ func TestOpenRefuses(t *testing.T) {
 	_, err = orders.Open(orders.Config{})
 	require.ErrorContains(t, err, "orders: Replica, Store and Now are required")
 }
+
+func TestLongLaneWaitsForABlockWithoutWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.start(nil)
+		defer s.close()
+		s.block(0)
+		txs := []*fastpay.Tx{w.tx(1, 1, "")}
+		for i := range 257 {
+			txs = append(txs, w.next(1, txs[i], 1))
+		}
+		s.certify(txs...)
+		require.Equal(t, []orders.State{orders.Accepted, orders.Waiting, orders.Waiting}, s.states(txs[255:]...))
+		require.Zero(t, s.book.RetriedCount())
+		s.block(0, w.settles(txs[0], w.height+1))
+		require.Equal(t, []orders.State{orders.Accepted, orders.Waiting}, s.states(txs[256:]...))
+	})
+}

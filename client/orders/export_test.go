@@ -13,3 +13,10 @@ func (b *Book) Look() int {
 	defer b.mu.Unlock()
 	return len(b.scan().states)
 }
+
+// RetriedCount returns the number of waiting payments that any change of the Board makes the book examine again.
+func (b *Book) RetriedCount() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.retryLimited())
+}

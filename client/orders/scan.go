@@ -19,6 +19,7 @@ type paymentState struct {
 	payment acceptance.Payment
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
+	tooDeep bool // its pending predecessors alone exceed maxClosure, which only a block can change
 	final   bool
 	height  uint64 // of the latest block
 	time    uint64 // of the latest block, in seconds
@@ -54,9 +55,11 @@ func (b *Book) scan() (result scanResult) {
 			for id := range b.open {
 				ids = append(ids, id)
 			}
-			for id := range b.waiting {
+			for id, w := range b.waiting {
 				if _, held := board.Tx(id); !held {
 					delete(b.waiting, id)
+				} else if w.tooDeep {
+					ids = append(ids, id)
 				}
 			}
 		}
@@ -94,7 +97,7 @@ func (b *Book) scan() (result scanResult) {
 func (b *Book) retryLimited() (ids []fastpay.ID) {
 	for id, w := range b.waiting {
 		switch {
-		case !w.decision.Limited:
+		case !w.decision.Limited, w.tooDeep:
 		case !w.unshared:
 			ids = append(ids, id)
 		case b.cfg.Share != nil:
@@ -156,6 +159,11 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 
 // readClosure adds the facts that a decision at CERTIFIED requires, or starts to fetch the missing payments.
 func (b *Book) readClosure(board *fastpay.Board, f *paymentState) {
+	item, _ := board.Item(f.id)
+	if below, _ := item.Below(); below >= maxClosure && !board.Unread(f.id) {
+		f.tooDeep = true
+		return
+	}
 	// The last vote usually follows the QC at once. Until then, walking the closure is useful only to start fetches, and
 	// the successor of an accepted payment needs none.
 	if env := f.tx.Envelope(); !board.Shared(f.id) && len(env.Parents) == 0 && b.open[env.Prev] != nil {
