@@ -46,3 +46,19 @@ func TestHotPathsAllocateLittle(t *testing.T) {
 		}
 	}
 }
+
+func TestSizesMatchTheEncodings(t *testing.T) {
+	n := newNetwork4(t)
+	var parents []*Tx
+	var p Payment
+	for i := range MaxParents {
+		p.Tx = n.pay(t, 0, 1, 1<<i, citing(parents...))
+		equal(t, "size of a payment", p.Tx.Size(), len(p.Tx.Encode()))
+		equal(t, "size of an item", p.Size(), len(p.Encode()))
+		equal(t, "allocations", testing.AllocsPerRun(10, func() { p.Size() }), 0)
+		again, err := n.ParsePayment(p.Encode())
+		noError(t, err)
+		equal(t, "parents", len(again.Parents), i)
+		parents, p.Parents = append(parents, p.Tx), append(p.Parents, n.qc(t, p.Tx))
+	}
+}

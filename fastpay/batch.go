@@ -105,10 +105,11 @@ func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.Signat
 	if err := checkBatchIDs(ids); err != nil {
 		return nil, err
 	}
-	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), c.traits.merkle.tree(ids).root(), &signature) {
+	b := &Batch{committee: c, signer: signer, ids: ids, signature: signature}
+	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), b.merkle().root(), &signature) {
 		return nil, invalid("batch of %d votes: signature of validator %d does not verify", len(ids), signer)
 	}
-	return &Batch{committee: c, signer: signer, ids: ids, signature: signature}, nil
+	return b, nil
 }
 
 func checkBatchIDs(ids []ID) error {

@@ -134,7 +134,7 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	b.markChanged(rec)
 	b.paths.arrived(tx.id)
 	if b.logging {
-		b.log = appendEntry(b.log, entryTx, tx.Encode())
+		b.log = appendTx(b.log, tx)
 	}
 
 	for _, other := range others {

@@ -50,7 +50,7 @@ func (g *Gone) Note() any { return g.rec.note }
 // Board.
 func (g *Gone) AppendLog(log []byte) []byte {
 	rec := g.rec
-	log = appendEntry(log, entryTx, rec.tx.Encode())
+	log = appendTx(log, rec.tx)
 	for _, v := range rec.votes {
 		log = appendBallot(log, v.from.certificate(int(v.index)))
 	}

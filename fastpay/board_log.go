@@ -39,6 +39,10 @@ func appendEntry(log []byte, kind byte, parts ...[]byte) []byte {
 	return log
 }
 
+func appendTx(log []byte, tx *Tx) []byte {
+	return tx.appendTo(binary.AppendUvarint(append(log, entryTx), uint64(tx.Size())))
+}
+
 // KeepLog makes the Board log all evidence that it stores from now on. See [Board.TakeLog].
 func (b *Board) KeepLog() { b.logging = true }
 
@@ -136,7 +140,7 @@ func (d *Dump) Next(log []byte, max int) (_ []byte, more bool) {
 		if rec == nil {
 			continue
 		}
-		log = appendEntry(log, entryTx, rec.tx.Encode())
+		log = appendTx(log, rec.tx)
 		for _, v := range rec.votes {
 			if _, written := d.ballots[v.from]; !written {
 				d.ballots[v.from] = struct{}{}

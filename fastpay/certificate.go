@@ -24,10 +24,12 @@ type certificateBody struct {
 	Signature [ed25519.SignatureSize]byte
 }
 
+func (b *certificateBody) contentSize() int {
+	return rlp.IntSize(b.Signer) + rlp.IntSize(b.Index) + rlp.IntSize(b.Count) + listSize(33*len(b.Path)) + 66
+}
+
 func (b *certificateBody) appendTo(dst []byte) []byte {
-	path := 33 * len(b.Path)
-	size := rlp.IntSize(b.Signer) + rlp.IntSize(b.Index) + rlp.IntSize(b.Count) + int(rlp.ListSize(uint64(path))) + 66
-	dst = appendList(dst, size)
+	dst = appendList(dst, b.contentSize())
 	dst = rlp.AppendUint64(rlp.AppendUint64(rlp.AppendUint64(dst, b.Signer), b.Index), b.Count)
 	return appendString(appendHashes(dst, b.Path), b.Signature[:])
 }

@@ -25,6 +25,7 @@ type Excerpt struct {
 // Excerpt returns the votes at the given indexes of the batch, which must be strictly ascending.
 func (b *Batch) Excerpt(indexes []int) *Excerpt {
 	x := &Excerpt{committee: b.committee, signer: b.signer, count: len(b.ids), signature: b.signature}
+	x.indexes, x.ids = make([]uint16, 0, len(indexes)), make([]ID, 0, len(indexes))
 	for _, i := range indexes {
 		x.indexes = append(x.indexes, uint16(i))
 		x.ids = append(x.ids, b.ids[i])
@@ -40,13 +41,13 @@ func (x *Excerpt) Encode() []byte {
 	for _, p := range x.indexes {
 		indexes = binary.BigEndian.AppendUint16(indexes, p)
 	}
-	ids, proof := concatHashes(x.ids), concatHashes(x.proof)
-	b := make([]byte, 0, 160+len(indexes)+len(ids)+len(proof))
-	b = appendString(b, x.committee.id[:])
+	// A string of hashes has a header of the same length as a list's.
+	size := 33 + rlp.IntSize(uint64(x.signer)) + rlp.IntSize(uint64(x.count)) + int(rlp.BytesSize(indexes)) +
+		listSize(32*len(x.ids)) + listSize(32*len(x.proof)) + 66
+	b := appendString(appendList(make([]byte, 0, listSize(size)), size), x.committee.id[:])
 	b = rlp.AppendUint64(rlp.AppendUint64(b, uint64(x.signer)), uint64(x.count))
-	b = appendString(appendString(appendString(b, indexes), ids), proof)
-	b = appendString(b, x.signature[:])
-	return append(appendList(make([]byte, 0, len(b)+4), len(b)), b...)
+	b = appendHashString(appendHashString(appendString(b, indexes), x.ids), x.proof)
+	return appendString(b, x.signature[:])
 }
 
 // ParseExcerpt decodes and verifies an excerpt.
@@ -98,6 +99,7 @@ func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	if !sigs.verify(x.committee, x.signer, x.count, b.root(), &x.signature) {
 		return nil, invalid("excerpt of %d votes: signature of validator %d does not verify", len(x.ids), x.signer)
 	}
+	x.tree.get(func() *partialTree { return b }) // a payee builds the certificates next
 	return x, nil
 }
 
@@ -132,14 +134,14 @@ type treeNode struct {
 
 // partialTree reports false if the proof has too few or too many hashes.
 func (h *merkleHasher) partialTree(indexes []uint16, ids []ID, count int, proof []common.Hash) (*partialTree, bool) {
-	level := make([]treeNode, len(ids), 2*len(ids))
+	level := make([]treeNode, len(ids))
 	for i, id := range ids {
 		level[i] = treeNode{int(indexes[i]), h.leaf(id)}
 	}
-	var out partialTree
+	out := make(partialTree, 0, maxLevels)
 	for w := count; w > 1; w = (w + 1) / 2 {
-		full := make([]treeNode, 0, 2*len(level))
-		next := make([]treeNode, 0, len(level))
+		full := make([]treeNode, 0, min(2*len(level), w))
+		next := level[:0] // each node is read before it is overwritten
 		for i := 0; i < len(level); i++ {
 			n := level[i]
 			sibling := n.index ^ 1
@@ -185,12 +187,20 @@ func (b *partialTree) path(index int) []common.Hash {
 	return path
 }
 
-func concatHashes(hashes []common.Hash) []byte {
-	out := make([]byte, 0, 32*len(hashes))
+// appendHashString appends the RLP string of the concatenated hashes.
+func appendHashString(dst []byte, hashes []common.Hash) []byte {
+	return appendConcatenated(appendStringHeader(dst, 32*len(hashes)), hashes)
+}
+
+func appendConcatenated(dst []byte, hashes []common.Hash) []byte {
 	for i := range hashes {
-		out = append(out, hashes[i][:]...)
+		dst = append(dst, hashes[i][:]...)
 	}
-	return out
+	return dst
+}
+
+func concatHashes(hashes []common.Hash) []byte {
+	return appendConcatenated(make([]byte, 0, 32*len(hashes)), hashes)
 }
 
 // splitHashes is the inverse of concatHashes. The length of s must be a multiple of 32.

@@ -8,6 +8,9 @@ import (
 // root. An odd last node moves up unchanged.
 type tree [][]common.Hash
 
+// maxLevels is the number of levels in the tree of a full batch.
+const maxLevels = 11
+
 // merkleHasher holds the hash functions of a scheme's Merkle trees.
 type merkleHasher struct {
 	leaf func(ID) common.Hash
@@ -20,7 +23,7 @@ func (h *merkleHasher) tree(ids []ID) tree {
 	for i, id := range ids {
 		level[i] = h.leaf(id)
 	}
-	t := append(make(tree, 0, 11), level)
+	t := append(make(tree, 0, maxLevels), level)
 	for len(level) > 1 {
 		next := level[len(level):len(level):cap(level)]
 		for i := 0; i+1 < len(level); i += 2 {

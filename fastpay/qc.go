@@ -97,7 +97,7 @@ func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, erro
 	if err := txb.Envelope.check(c); err != nil {
 		return nil, err
 	}
-	tx, err := verifyTx(c, &txb, c.scheme.txID(c, txb.Envelope, envelope), held)
+	tx, err := verifyTx(c, &txb, c.scheme.txID(c, txb.Envelope, envelope), held, sigs)
 	if err != nil {
 		return nil, err
 	}
@@ -162,14 +162,22 @@ func (q *QC) Certificates() []*Certificate { return q.certificates }
 func (q *QC) Weight() uint64 { return q.weight }
 
 // Encode returns the canonical bytes.
-func (q *QC) Encode() []byte {
-	certificates := make([]byte, 0, 2048) // on the stack, and enough for a small committee
+func (q *QC) Encode() []byte { return q.appendTo(nil) }
+
+// sizes returns the lengths of the contents of the QC's list and of its list of certificates.
+func (q *QC) sizes() (content, certificates int) {
 	for _, c := range q.certificates {
-		certificates = c.body.appendTo(certificates)
+		certificates += listSize(c.body.contentSize())
 	}
-	tx := q.tx.Encode()
-	size := 33 + len(tx) + int(rlp.ListSize(uint64(len(certificates))))
-	out := appendList(make([]byte, 0, size+4), size)
-	out = append(appendString(out, q.committee.id[:]), tx...)
-	return append(appendList(out, len(certificates)), certificates...)
+	return 33 + q.tx.Size() + listSize(certificates), certificates
+}
+
+func (q *QC) appendTo(dst []byte) []byte {
+	content, certificates := q.sizes()
+	dst = appendList(slices.Grow(dst, listSize(content)), content)
+	dst = appendList(q.tx.appendTo(appendString(dst, q.committee.id[:])), certificates)
+	for _, c := range q.certificates {
+		dst = c.body.appendTo(dst)
+	}
+	return dst
 }

@@ -3,6 +3,7 @@ package fastpay
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -108,4 +109,18 @@ func TestQCFileRefusals(t *testing.T) {
 		_, err := n.ParseQCFile(strange)
 		refused(t, err, WrongCommittee, "not in this network file")
 	})
+}
+
+func TestStoredQCIsFormattedWithItsStoredCommittee(t *testing.T) {
+	n := newNetwork(t, 3, 1, 2, 5)
+	qc := n.qc(t, n.pay(t, 0, 1, 50))
+	c, err := ParseCommittee(n.c.Encode())
+	noError(t, err)
+	file, err := c.FormatQC(qc.Encode())
+	noError(t, err)
+	equal(t, "file", fmt.Sprint(file), fmt.Sprint(qc.File()))
+	_, err = n.next.FormatQC(qc.Encode())
+	refused(t, err, InvalidFormat, "no payment for committee")
+	_, err = c.FormatQC(nil)
+	refused(t, err, InvalidFormat, "canonical rlp")
 }

@@ -116,15 +116,17 @@ func (r *reader) end() error {
 }
 
 func appendString(dst, s []byte) []byte {
-	switch {
-	case len(s) == 1 && s[0] < 0x80:
+	if len(s) == 1 && s[0] < 0x80 {
 		return append(dst, s[0])
-	case len(s) < 56:
-		dst = append(dst, 0x80+byte(len(s)))
-	default:
-		dst = appendLength(dst, 0xb7, len(s))
 	}
-	return append(dst, s...)
+	return append(appendStringHeader(dst, len(s)), s...)
+}
+
+func appendStringHeader(dst []byte, size int) []byte {
+	if size < 56 {
+		return append(dst, 0x80+byte(size))
+	}
+	return appendLength(dst, 0xb7, size)
 }
 
 func appendHashes(dst []byte, hashes []common.Hash) []byte {
@@ -162,3 +164,6 @@ func appendLength(dst []byte, base byte, n int) []byte {
 		return append(dst, base+3, byte(n>>16), byte(n>>8), byte(n))
 	}
 }
+
+// listSize returns the length of a list whose contents have the given length.
+func listSize(content int) int { return int(rlp.ListSize(uint64(content))) }

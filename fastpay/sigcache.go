@@ -14,6 +14,8 @@ const maxCachedSigs = 4_096
 // sigCache remembers verified batch signatures. The same batch arrives whole, as excerpts and as certificates, and its
 // signature costs more to verify than everything else. A nil cache remembers nothing. Safe for concurrent use.
 type sigCache struct {
+	onCheck func() // see [Verifier.OnCheck]; may be nil
+
 	mu         sync.Mutex
 	young, old map[common.Hash]struct{}
 }
@@ -38,11 +40,18 @@ func (r *sigCache) verify(c *Committee, signer, count int, root common.Hash, sig
 	if r.has(key) {
 		return true
 	}
+	r.countCheck()
 	if !c.scheme.verifyVote(c, signer, digest, *signature) {
 		return false
 	}
 	r.add(key)
 	return true
+}
+
+func (r *sigCache) countCheck() {
+	if r != nil && r.onCheck != nil {
+		r.onCheck()
+	}
 }
 
 func (r *sigCache) has(key common.Hash) bool {

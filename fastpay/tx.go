@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ecdsa"
 	"fmt"
+	"slices"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -27,12 +28,14 @@ type txBody struct {
 	Signature []byte
 }
 
-func (b *txBody) encode() []byte {
+func (b *txBody) encode() []byte { return b.appendTo(nil) }
+
+func (b *txBody) appendTo(dst []byte) []byte {
 	var buf [maxEnvelope]byte
 	env := b.Envelope.appendTo(buf[:0])
 	size := len(env) + int(rlp.BytesSize(b.Signature))
-	out := append(appendList(make([]byte, 0, size+4), size), env...)
-	return appendString(out, b.Signature)
+	dst = append(appendList(slices.Grow(dst, listSize(size)), size), env...)
+	return appendString(dst, b.Signature)
 }
 
 // decode accepts only the encoding that encode writes, and returns the envelope's bytes. The signature aliases raw.
@@ -104,12 +107,12 @@ func (r *Rules) checkEnvelope(e *Envelope, policy func(*Envelope) error) (*Commi
 // ParseTx decodes and verifies a FastPayTx: canonical form, a known committee,
 // the rules of the network, and the payer's signature.
 func (r *Rules) ParseTx(raw []byte) (*Tx, error) {
-	return r.parseTx(raw, r.checkPolicy, noMemory{})
+	return r.parseTx(raw, r.checkPolicy, noMemory{}, nil)
 }
 
 // parseTx calls policy after the format checks and before verifying the signature, which costs the most. A payment that
 // held already has is not verified again.
-func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory) (*Tx, error) {
+func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory, sigs *sigCache) (*Tx, error) {
 	var body txBody
 	envelope, err := body.decode(raw)
 	if err != nil {
@@ -119,12 +122,12 @@ func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory) (
 	if err != nil {
 		return nil, err
 	}
-	return verifyTx(c, &body, c.scheme.txID(c, body.Envelope, envelope), held)
+	return verifyTx(c, &body, c.scheme.txID(c, body.Envelope, envelope), held, sigs)
 }
 
 // verifyTx checks the payer's signature of a body whose format is valid. If held has the same payment, it returns that
 // value.
-func verifyTx(c *Committee, body *txBody, id ID, held Memory) (*Tx, error) {
+func verifyTx(c *Committee, body *txBody, id ID, held Memory, sigs *sigCache) (*Tx, error) {
 	if tx, ok := held.Tx(id); ok && bytes.Equal(tx.signature, body.Signature) {
 		return tx, nil
 	}
@@ -132,6 +135,7 @@ func verifyTx(c *Committee, body *txBody, id ID, held Memory) (*Tx, error) {
 	if len(sig) > maxSignature {
 		return nil, invalid("signature has %d bytes: must be at most %d", len(sig), maxSignature)
 	}
+	sigs.countCheck()
 	sender, kind, err := tx76.Recover(c.scheme.signHash(c, body.Envelope, id), sig)
 	switch {
 	case err != nil:
@@ -187,9 +191,17 @@ func (t *Tx) HasEscapes() bool { return tx76.HasEscapes(t.signature) }
 
 // Encode returns the canonical bytes `[envelope, signature]`. They are computed on each call, because storing them
 // would take a sixth of a payment's memory.
-func (t *Tx) Encode() []byte {
+func (t *Tx) Encode() []byte { return t.appendTo(nil) }
+
+func (t *Tx) appendTo(dst []byte) []byte {
 	body := txBody{t.env, t.signature}
-	return body.encode()
+	return body.appendTo(dst)
+}
+
+// Size returns the length of [Tx.Encode] without allocating.
+func (t *Tx) Size() int {
+	var buf [maxEnvelope]byte
+	return listSize(len(t.env.appendTo(buf[:0])) + int(rlp.BytesSize(t.signature)))
 }
 
 // Transaction returns the chain transaction with the payer's signature, ready for a sponsor to sign. The caller owns
@@ -250,22 +262,38 @@ func parentError(i int, err error) error {
 }
 
 // Encode returns the item's bytes `[fastpay_tx, [parent QC …]]`.
-func (p Payment) Encode() []byte {
-	var parents []byte
+func (p Payment) Encode() []byte { return p.appendTo(make([]byte, 0, p.Size())) }
+
+// Size returns the length of [Payment.Encode] without allocating.
+func (p Payment) Size() int { return listSize(p.Tx.Size() + listSize(p.parentsSize())) }
+
+func (p Payment) parentsSize() (size int) {
 	for _, qc := range p.Parents {
-		parents = append(parents, qc.Encode()...)
+		content, _ := qc.sizes()
+		size += listSize(content)
 	}
-	tx := p.Tx.Encode()
-	size := len(tx) + int(rlp.ListSize(uint64(len(parents))))
-	out := append(appendList(make([]byte, 0, size+4), size), tx...)
-	return append(appendList(out, len(parents)), parents...)
+	return size
+}
+
+func (p Payment) appendTo(dst []byte) []byte {
+	parents := p.parentsSize()
+	dst = p.Tx.appendTo(appendList(dst, p.Tx.Size()+listSize(parents)))
+	dst = appendList(dst, parents)
+	for _, qc := range p.Parents {
+		dst = qc.appendTo(dst)
+	}
+	return dst
 }
 
 // EncodePayments returns a tx message. The caller must respect MaxPayments and MaxMessageSize.
 func EncodePayments(payments []Payment) []byte {
-	var items []byte
+	size := 0
 	for _, p := range payments {
-		items = append(items, p.Encode()...)
+		size += p.Size()
 	}
-	return append(appendList(make([]byte, 0, len(items)+4), len(items)), items...)
+	out := appendList(make([]byte, 0, listSize(size)), size)
+	for _, p := range payments {
+		out = p.appendTo(out)
+	}
+	return out
 }

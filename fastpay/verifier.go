@@ -26,12 +26,16 @@ type noMemory struct{}
 
 func (noMemory) Tx(ID) (*Tx, bool) { return nil, false }
 
+// OnCheck makes the verifier call f for each signature that it checks. Call it before any other method. f must be safe for
+// concurrent use.
+func (v *Verifier) OnCheck(f func()) { v.sigs.onCheck = f }
+
 // Rules returns the rules of the peer's network.
 func (v *Verifier) Rules() *Rules { return v.rules }
 
 // ParseTx is like [Rules.ParseTx]. For a stored payment it returns the stored value.
 func (v *Verifier) ParseTx(raw []byte) (*Tx, error) {
-	return v.rules.parseTx(raw, v.rules.checkPolicy, v.held)
+	return v.rules.parseTx(raw, v.rules.checkPolicy, v.held, v.sigs)
 }
 
 // ParsePayment is like [Rules.ParsePayment].

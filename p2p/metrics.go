@@ -16,6 +16,7 @@ type metrics struct {
 	gossip      *gossip.Metrics
 	certInvalid *prometheus.CounterVec // reason
 	certVerify  prometheus.Observer
+	signatures  prometheus.Counter
 
 	hello         *prometheus.CounterVec // result
 	helloServed   *prometheus.CounterVec // result
@@ -51,6 +52,7 @@ func newMetrics(reg prometheus.Registerer, role Role, version string) (*metrics,
 	m.certInvalid = set.Counter("allegro_cert_invalid_total", "Gossiped vote batches that failed verification, by reject code.", "reason")
 	m.certVerify = set.Histogram("allegro_cert_verify_seconds", "Time to decode and verify a gossiped vote batch.",
 		[]float64{.000_05, .000_1, .000_2, .000_5, .001, .002, .005, .01, .02, .05}).WithLabelValues()
+	m.signatures = set.Counter("allegro_signature_checks_total", "Signatures of received payments and votes that were checked.").WithLabelValues()
 	m.hello = set.Counter("allegro_hello_total", "Hello requests sent, by result.", "result")
 	m.helloServed = set.Counter("allegro_hello_served_total", "Hello requests served, by result.", "result")
 	m.submitSent = set.Counter("allegro_submit_requests_total", "Submit requests sent, by result.", "result")

@@ -39,7 +39,7 @@ func TestMetricNames(t *testing.T) {
 	}
 	for _, name := range []string{
 		"allegro_gossip_messages_total{result,topic}", "allegro_gossip_rejected_total{code,topic}",
-		"allegro_cert_invalid_total{reason}", "allegro_cert_verify_seconds{}", "allegro_build_info{go,role,version}",
+		"allegro_cert_invalid_total{reason}", "allegro_cert_verify_seconds{}", "allegro_signature_checks_total{}", "allegro_build_info{go,role,version}",
 		"allegro_gossip_mesh_peers{topic}", "allegro_gossip_graft_total{topic}", "allegro_gossip_prune_total{topic}",
 		"allegro_gossip_rpc_dropped_total{}", "allegro_gossip_drop_total{where}", "allegro_gossip_bytes_total{dir}",
 		"allegro_gossip_duplicate_delay_seconds{topic}", "allegro_gossip_validation_seconds{topic}",

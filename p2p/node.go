@@ -93,6 +93,7 @@ func New(cfg Config) (_ *Node, err error) {
 		log:     log,
 		server:  &wire.Server{Host: h, Seconds: m.streamSeconds},
 	}
+	n.verify.OnCheck(m.signatures.Inc)
 	n.life, n.end = context.WithCancel(context.Background())
 	n.active, n.quiesce = context.WithCancel(n.life)
 	defer func() {

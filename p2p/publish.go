@@ -69,7 +69,7 @@ func splitPayments(payments []fastpay.Payment) ([][]fastpay.Payment, error) {
 	var groups [][]fastpay.Payment
 	begin, size := 0, listHeader
 	for i, p := range payments {
-		n := len(p.Encode())
+		n := p.Size()
 		if n+listHeader > fastpay.MaxMessageSize {
 			return nil, fmt.Errorf("payment %s with %d parents has %d bytes: %w: the limit is %d, omit the parents' QCs",
 				p.Tx.ID(), len(p.Parents), n, ErrTooLarge, fastpay.MaxMessageSize-listHeader)

@@ -70,7 +70,7 @@ func (w *subscriber) sendVotes(payments []*fastpay.Tx, excerpt interface{ Encode
 	news := make([]update, 0, len(payments)+1)
 	for _, tx := range payments {
 		if w.escapes.Load() || !tx.HasEscapes() {
-			news = append(news, update{tx: tx, bytes: len(tx.Encode())})
+			news = append(news, update{tx: tx, bytes: tx.Size()})
 		}
 	}
 	w.enqueue(append(news, update{votes: excerpt, payments: votes, bytes: proofBytes + voteBytes*votes})...)

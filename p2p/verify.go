@@ -1,8 +1,7 @@
 package p2p
 
 import (
-	"bytes"
-	"hash/maphash"
+	"crypto/sha256"
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -17,14 +16,15 @@ type verifier struct {
 	*fastpay.Verifier
 	cores task.Pool
 
-	seed              maphash.Seed
 	mu                sync.Mutex
-	current, previous map[uint64]*verification // by a hash of the payment's bytes; guarded by mu
+	current, previous map[digest]*verification // guarded by mu
 }
+
+// digest is the SHA-256 of a payment's bytes.
+type digest [sha256.Size]byte
 
 // verification is a running or recent verification of a payment.
 type verification struct {
-	raw  []byte        // the encoded payment
 	done chan struct{} // closed when tx and err are set
 	tx   *fastpay.Tx
 	err  error
@@ -36,28 +36,29 @@ const maxVerifications = 4096
 
 func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 	return &verifier{
-		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(), seed: maphash.MakeSeed(),
-		current: make(map[uint64]*verification),
+		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(),
+		current: make(map[digest]*verification), previous: make(map[digest]*verification),
 	}
 }
 
 // tx is like [fastpay.Verifier.ParseTx]. Concurrent calls with the same bytes share one verification.
 func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
-	key := maphash.Bytes(v.seed, raw)
+	key := digest(sha256.Sum256(raw))
 	v.mu.Lock()
 	s := v.current[key]
 	if s == nil {
 		s = v.previous[key]
 	}
-	if s != nil && bytes.Equal(s.raw, raw) {
+	if s != nil {
 		v.mu.Unlock()
 		<-s.done
 		return s.tx, s.err
 	}
 	if len(v.current) >= maxVerifications/2 {
-		v.current, v.previous = make(map[uint64]*verification, maxVerifications/2), v.current
+		clear(v.previous)
+		v.current, v.previous = v.previous, v.current
 	}
-	s = &verification{raw: raw, done: make(chan struct{})}
+	s = &verification{done: make(chan struct{})}
 	v.current[key] = s
 	v.mu.Unlock()
 
@@ -68,13 +69,11 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 		defer v.mu.Unlock()
 		s.tx, s.err = tx, err
 		if err != nil { // failures are not cached
-			for _, m := range []map[uint64]*verification{v.current, v.previous} {
+			for _, m := range []map[digest]*verification{v.current, v.previous} {
 				if m[key] == s {
 					delete(m, key)
 				}
 			}
-		} else {
-			s.raw = tx.Encode() // releases the message that contained it
 		}
 		close(s.done)
 	}()

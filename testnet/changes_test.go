@@ -48,6 +48,7 @@ var changes = map[string]change{
 	"allegro_tx_stage_total":                 {paying, "V C A"},
 	"allegro_cert_received_total":            {paying, "V C A"},
 	"allegro_cert_verify_seconds":            {paying, "V A"},
+	"allegro_signature_checks_total":         {paying, "V C A"},
 	"allegro_qc_formed_total":                {paying, "V C A"},
 	"allegro_qc_latency_seconds":             {paying, "V C A"},
 	"allegro_qc_lead_seconds":                {paying, "V C A"},

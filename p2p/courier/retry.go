@@ -183,7 +183,7 @@ const listHeader = 4
 
 // fit subtracts a payment's size from the remaining bytes of a request. It returns false if the payment does not fit.
 func fit(p fastpay.Payment, remaining *int) bool {
-	n := len(p.Encode())
+	n := p.Size()
 	if n > *remaining {
 		return false
 	}

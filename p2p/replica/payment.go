@@ -22,7 +22,7 @@ func (r *Replica) Payment(tx *fastpay.Tx) fastpay.Payment {
 			}
 		}
 	})
-	if len(p.Encode()) > maxPayment {
+	if p.Size() > maxPayment {
 		p.Parents = nil
 	}
 	return p
@@ -42,7 +42,7 @@ func (r *Replica) Payments(txs []*fastpay.Tx) []fastpay.Payment {
 		lanes[tx.LaneID()] = true
 		if qc := r.anchorQC(tx); qc != nil {
 			with := fastpay.Payment{Tx: tx, Parents: append(out[i].Parents, qc)}
-			if len(with.Encode()) <= maxPayment {
+			if with.Size() <= maxPayment {
 				out[i] = with
 			}
 		}

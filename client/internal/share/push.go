@@ -50,7 +50,7 @@ func splitSubmits(items []fastpay.Payment) (messages [][]fastpay.Payment) {
 	const listHeader = 4
 	first, size := 0, listHeader
 	for i, item := range items {
-		n := len(item.Encode())
+		n := item.Size()
 		if i > first && (i-first == fastpay.MaxPayments || size+n > fastpay.MaxMessageSize) {
 			messages, first, size = append(messages, items[first:i]), i, listHeader
 		}
