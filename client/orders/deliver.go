@@ -135,7 +135,7 @@ func (b *Book) keepAcknowledgements(ctx context.Context) error {
 
 func (b *Book) syncAcknowledgements() error {
 	b.mu.Lock()
-	written, err := b.writeAcknowledgements()
+	written, err := b.writeAcknowledgements(false) // the sync must not hold up the book
 	b.mu.Unlock()
 	if !written {
 		return err
@@ -143,8 +143,8 @@ func (b *Book) syncAcknowledgements() error {
 	return b.cfg.Store.Put(nil, true)
 }
 
-// writeAcknowledgements marks the acknowledged messages as delivered, without a sync. The caller holds mu.
-func (b *Book) writeAcknowledgements() (written bool, err error) {
+// writeAcknowledgements marks the acknowledged messages as delivered. The caller holds mu.
+func (b *Book) writeAcknowledgements(sync bool) (written bool, err error) {
 	acknowledged := b.outbox.takeAcknowledged()
 	if len(acknowledged) == 0 {
 		return false, nil
@@ -168,7 +168,7 @@ func (b *Book) writeAcknowledgements() (written bool, err error) {
 			return false, err
 		}
 	}
-	if err := b.cfg.Store.Put(t.write, false); err != nil {
+	if err := b.cfg.Store.Put(t.write, sync); err != nil {
 		return false, err
 	}
 	b.metrics.undelivered.Sub(float64(len(acknowledged)))

@@ -75,7 +75,7 @@ func (b *Book) RedeliverAll(ctx context.Context, r Redelivery) (messages int, er
 
 // redeliver queues the selected messages of some orders and returns their number. The caller holds mu.
 func (b *Book) redeliver(ids []fastpay.ID, r Redelivery) (messages int, err error) {
-	if _, err := b.writeAcknowledgements(); err != nil { // their messages would appear to be queued
+	if _, err := b.writeAcknowledgements(true); err != nil { // their messages would appear to be queued
 		return 0, err
 	}
 	t := b.newBatch()

@@ -158,6 +158,7 @@ func (r *receiverState) noteFailure(err error, now time.Time) {
 	}
 	if errors.Is(err, ErrGone) {
 		if r.gone == nil {
+			// Alerts match this text: docs/operators.md lists it as stable.
 			logger.Errorw("no message of an order is told any more: the receiver wants none", "error", err)
 		}
 		r.gone, r.outage.failures = err, max(r.outage.failures, 1)
