@@ -38,7 +38,7 @@ func (h *merkleHasher) batchRoot(ids []ID) (common.Hash, error) {
 	if err := checkBatchIDs(ids); err != nil {
 		return common.Hash{}, err
 	}
-	return h.tree(ids).root(), nil
+	return h.root(ids), nil
 }
 
 // NewBatch builds and verifies a CertBatch from sorted ids and the validator's signature of [BatchDigest].
@@ -57,16 +57,16 @@ func SignBatch(c *Committee, signer int, ids []ID, key ed25519.PrivateKey) (*Bat
 	if !c.Key(signer).Equal(key.Public()) {
 		return nil, invalid("batch: the key does not belong to validator %d", signer)
 	}
-	ids = append([]ID(nil), ids...)
-	root, err := c.BatchRoot(ids)
+	b := &Batch{committee: c, signer: signer, ids: slices.Clone(ids)}
+	slices.SortFunc(b.ids, ID.Cmp)
+	err := checkBatchIDs(b.ids)
+	if err == nil {
+		b.signature, err = c.SignRoot(key, len(ids), b.merkle().root()) // the excerpts reuse the tree
+	}
 	if err != nil {
 		return nil, err
 	}
-	signature, err := c.SignRoot(key, len(ids), root)
-	if err != nil {
-		return nil, err
-	}
-	return &Batch{committee: c, signer: signer, ids: ids, signature: signature}, nil
+	return b, nil
 }
 
 // SignRoot signs the Merkle root of a batch of count votes with a validator's vote key.
@@ -106,7 +106,7 @@ func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.Signat
 		return nil, err
 	}
 	b := &Batch{committee: c, signer: signer, ids: ids, signature: signature}
-	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), b.merkle().root(), &signature) {
+	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), c.traits.merkle.root(ids), &signature) {
 		return nil, invalid("batch of %d votes: signature of validator %d does not verify", len(ids), signer)
 	}
 	return b, nil

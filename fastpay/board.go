@@ -66,6 +66,7 @@ type Board struct {
 
 	chain   chainRecords
 	paths   pathCache
+	walks   laneWalks
 	dropped Dropped
 
 	logging bool

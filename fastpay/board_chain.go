@@ -83,7 +83,7 @@ func (l *laneRecords) unread() bool { return l.readAt == (Block{}) || l.readAt.N
 
 // revert drops the outcomes of the blocks from number on.
 func (b *Board) revert(number uint64) {
-	b.dropUnmatched(func(o *tx76.Outcome) bool { return o.BlockNumber >= number })
+	b.dropUnmatched(func(block uint64) bool { return block >= number })
 	recent := b.chain.recent
 	for len(recent) > 0 && recent[len(recent)-1].block >= number {
 		l := recent[len(recent)-1]
@@ -98,9 +98,9 @@ func (b *Board) revert(number uint64) {
 	b.chain.recent = recent
 }
 
-func (b *Board) dropUnmatched(drop func(*tx76.Outcome) bool) {
+func (b *Board) dropUnmatched(drop func(block uint64) bool) {
 	for id, outcomes := range b.chain.unmatched {
-		left := slices.DeleteFunc(outcomes, func(o tx76.Outcome) bool { return drop(&o) })
+		left := slices.DeleteFunc(outcomes, func(o tx76.Outcome) bool { return drop(o.BlockNumber) })
 		if len(left) == 0 {
 			delete(b.chain.unmatched, id)
 		} else {
@@ -210,7 +210,7 @@ func (b *Board) finalize() {
 		b.finalizeSlot(l.lane, l.seq)
 	}
 	b.chain.recent = append(recent[:0], recent[n:]...)
-	b.dropUnmatched(func(o *tx76.Outcome) bool { return o.BlockNumber <= b.chain.finalized.Number })
+	b.dropUnmatched(func(block uint64) bool { return block <= b.chain.finalized.Number })
 	for n := b.settled.len; n > b.limits.Settled; n-- {
 		rec := b.settled.first
 		if rec.tx.env.Seq+1 >= rec.lane.nonce {

@@ -194,7 +194,7 @@ func (r *record) credits(other *record) bool {
 }
 
 // slotUsed reports whether a block has used the payment's slot, even if the outcome has not been read yet.
-func (r *record) slotUsed() bool { return r.tx.env.Seq < r.lane.nonce || r.use() != nil }
+func (r *record) slotUsed() bool { return r.tx.env.Seq < r.lane.nonce }
 
 // citations returns the payments that rec cites. For the lowest pending payment of a lane it adds the citations carried
 // over from executed predecessors. The balance covered those predecessors, but rec may have been certified while they

@@ -27,13 +27,16 @@ func (b *Board) NeedsCredit(id ID) (needs, unread bool) {
 // citesOpenCredit reports whether a payment or a stored predecessor cites a payment that is not known to be settled. If
 // none does, whole reports that no predecessor in the payment's generation is missing.
 func (b *Board) citesOpenCredit(rec *record) (cites, whole bool) {
+	top, uncited := rec, true
 	for executed := 0; rec != nil && executed <= MaxExecutedBelow; rec = rec.lane.predecessor(rec) {
 		for _, id := range rec.tx.env.Parents {
 			if q := b.records[id]; q == nil || q.use() == nil || !q.use().settled(q.tx) {
 				return true, false
 			}
+			uncited = false
 		}
-		if rec.tx.env.Seq == 0 || opensGeneration(rec.tx) {
+		if rec.uncited || rec.tx.env.Seq == 0 || opensGeneration(rec.tx) {
+			top.uncited = uncited // the walk for its successor ends here
 			return false, true
 		}
 		if rec.slotUsed() {

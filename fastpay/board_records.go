@@ -23,6 +23,7 @@ type record struct {
 	queued    bool // submitted to this peer's chain node
 	final     bool // a finalized block has used its slot
 	awaited   bool // a cached path state waits for its QC or promise
+	uncited   bool // neither it nor an earlier payment of its generation cites a credit; false if that is unknown
 	funded    bool // the payer's balance was shown to cover it although its closure has unresolved citations
 
 	deadline *deadline // cached; nil until it was needed, and once final
@@ -202,6 +203,9 @@ func (l *laneRecords) at(seq uint64) []*record {
 
 // use returns the outcome of a slot, or nil if none is known.
 func (l *laneRecords) use(seq uint64) *slotUse {
+	if seq >= l.nonce {
+		return nil // an outcome raises the nonce
+	}
 	if i, ok := l.find(seq); ok {
 		return l.slots[i].use
 	}

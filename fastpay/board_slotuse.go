@@ -33,7 +33,7 @@ func (b *Board) newUse(o *tx76.Outcome, payments []*record) *slotUse {
 // blockOf returns a pointer that consecutive uses of the same block share.
 func (b *Board) blockOf(at Block) *Block {
 	if b.chain.block == nil || *b.chain.block != at {
-		b.chain.block = &at
+		b.chain.block = new(at)
 	}
 	return b.chain.block
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
@@ -181,7 +180,7 @@ func (e *Envelope) transactionHash(id ID, c *Committee) common.Hash {
 	b = rlp.AppendUint64(b, e.ValidBefore)
 	b = append(b, 0x80, 0x80, 0x00, 0xc0) // no valid_after; sponsored, in the sponsor's choice of token; no authorizations
 	var header [4]byte
-	return crypto.Keccak256Hash(appendList(append(header[:0], tx76.Type), len(b)), b)
+	return keccak256(appendList(append(header[:0], tx76.Type), len(b)), b)
 }
 
 // appendTransferWithMemo appends the call data of TIP-20's transferWithMemo(address,uint256,bytes32).

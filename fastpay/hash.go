@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto/keccak"
 	"github.com/ethereum/go-ethereum/rlp"
 )
 
@@ -43,6 +44,22 @@ func H(tag string, parts ...[]byte) common.Hash {
 		b = append(b, p...)
 	}
 	return sha256.Sum256(b)
+}
+
+// keccak256 is like go-ethereum's Keccak256Hash, but does not move its arguments to the heap.
+func keccak256(parts ...[]byte) (sum common.Hash) {
+	h := keccak.NewLegacyKeccak256()
+	for _, p := range parts {
+		h.Write(p)
+	}
+	h.Sum(sum[:0])
+	return sum
+}
+
+// hashWords returns the Keccak-256 of concatenated words, like Solidity's keccak256(abi.encode(…)).
+func hashWords(words ...common.Hash) common.Hash {
+	var short [12 * common.HashLength]byte
+	return keccak256(appendConcatenated(short[:0], words))
 }
 
 // encode returns the RLP of one of this package's values, which cannot fail.

@@ -35,7 +35,7 @@ func (r *Rules) parsePromise(data []byte, held Memory, sigs *sigCache, proved fu
 	if err := decode("promise", data, &body); err != nil {
 		return nil, err
 	}
-	tx, err := r.parseTx(body.Tx, func(*Envelope) error { return nil }, held, sigs)
+	tx, err := r.parseTx(body.Tx, false, held, sigs)
 	if err != nil {
 		return nil, err
 	}

@@ -38,6 +38,18 @@ func (h *merkleHasher) tree(ids []ID) tree {
 	return t
 }
 
+// root returns the root of the tree over 1 to MaxBatch ids, without building the tree.
+func (h *merkleHasher) root(ids []ID) common.Hash {
+	if len(ids) == 1 {
+		return h.leaf(ids[0])
+	}
+	left := 1
+	for 2*left < len(ids) {
+		left *= 2
+	}
+	return h.node(h.root(ids[:left]), h.root(ids[left:]))
+}
+
 func (t tree) root() common.Hash { return t[len(t)-1][0] }
 
 // path returns the siblings from leaf i up to the root.

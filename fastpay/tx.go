@@ -52,7 +52,7 @@ func (b *txBody) decode(raw []byte) (envelope []byte, err error) {
 // SignTx signs an envelope with a secp256k1 account key and returns the
 // verified payment. It fails where [Rules.ParseTx] would.
 func (r *Rules) SignTx(e Envelope, key *ecdsa.PrivateKey) (*Tx, error) {
-	c, err := r.checkEnvelope(&e, r.checkPolicy)
+	c, err := r.checkEnvelope(&e, true)
 	if err != nil {
 		return nil, err
 	}
@@ -88,31 +88,31 @@ func (r *Rules) NewTx(e Envelope, signature []byte) (*Tx, error) {
 // CheckEnvelope applies all checks that do not need the signature: the format, a known committee and the network's
 // rules. Call it before signing.
 func (r *Rules) CheckEnvelope(e *Envelope) error {
-	_, err := r.checkEnvelope(e, r.checkPolicy)
+	_, err := r.checkEnvelope(e, true)
 	return err
 }
 
-// checkEnvelope returns the envelope's committee.
-func (r *Rules) checkEnvelope(e *Envelope, policy func(*Envelope) error) (*Committee, error) {
+// checkEnvelope returns the envelope's committee. It applies the network file's rules only if policy is set.
+func (r *Rules) checkEnvelope(e *Envelope, policy bool) (*Committee, error) {
 	c, err := r.committee(e.CommitteeID)
 	if err != nil {
 		return nil, err
 	}
-	if err := e.check(c); err != nil {
-		return nil, err
+	if err := e.check(c); err != nil || !policy {
+		return c, err
 	}
-	return c, policy(e)
+	return c, r.checkPolicy(e)
 }
 
 // ParseTx decodes and verifies a FastPayTx: canonical form, a known committee,
 // the rules of the network, and the payer's signature.
 func (r *Rules) ParseTx(raw []byte) (*Tx, error) {
-	return r.parseTx(raw, r.checkPolicy, noMemory{}, nil)
+	return r.parseTx(raw, true, noMemory{}, nil)
 }
 
-// parseTx calls policy after the format checks and before verifying the signature, which costs the most. A payment that
+// parseTx checks the envelope before it verifies the signature, which costs the most. A payment that
 // held already has is not verified again.
-func (r *Rules) parseTx(raw []byte, policy func(*Envelope) error, held Memory, sigs *sigCache) (*Tx, error) {
+func (r *Rules) parseTx(raw []byte, policy bool, held Memory, sigs *sigCache) (*Tx, error) {
 	var body txBody
 	envelope, err := body.decode(raw)
 	if err != nil {

@@ -12,20 +12,20 @@ import (
 
 // EIP-712 type hashes and domain tags, as the contract defines them.
 var (
-	vaultDomain  = crypto.Keccak256Hash([]byte("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)"))
-	vaultName    = crypto.Keccak256Hash([]byte("Allegro"))
-	vaultPayment = crypto.Keccak256Hash([]byte(
+	vaultDomain  = keccak256([]byte("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)"))
+	vaultName    = keccak256([]byte("Allegro"))
+	vaultPayment = keccak256([]byte(
 		"Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,bool payout,uint64 validBefore,Context context)" +
 			vaultContextType))
-	vaultPaymentV2 = crypto.Keccak256Hash([]byte(
+	vaultPaymentV2 = keccak256([]byte(
 		"Payment(bytes32 committee,address asset,address from,uint64 seq,address to,uint128 amount,uint128 fee,bool payout,uint64 validBefore,Context context)" +
 			vaultContextType))
-	vaultContext = crypto.Keccak256Hash([]byte(vaultContextType))
-	noParents    = crypto.Keccak256Hash()
+	vaultContext = keccak256([]byte(vaultContextType))
+	noParents    = keccak256()
 
-	vaultCommittee = crypto.Keccak256Hash([]byte("allegro/v1/vault/committee"))
-	vaultVotes     = crypto.Keccak256Hash([]byte("allegro/v1/vault/votes"))
-	vaultSuccessor = crypto.Keccak256Hash([]byte("allegro/v1/vault/successor"))
+	vaultCommittee = keccak256([]byte("allegro/v1/vault/committee"))
+	vaultVotes     = keccak256([]byte("allegro/v1/vault/votes"))
+	vaultSuccessor = keccak256([]byte("allegro/v1/vault/successor"))
 )
 
 const vaultContextType = "Context(bytes32 prev,uint64 restart,bytes32[] parents,bytes32 note)"
@@ -111,22 +111,22 @@ func (c *Committee) VaultBody() common.Hash {
 }
 
 func domainOf(chainID uint64, t *terms) common.Hash {
-	version := crypto.Keccak256Hash([]byte(fmt.Sprint(t.version)))
-	return crypto.Keccak256Hash(abiWords(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault)))
+	version := keccak256([]byte(fmt.Sprint(t.version)))
+	return hashWords(vaultDomain, vaultName, version, wordOf(chainID), addressWord(t.vault))
 }
 
 // VaultContext returns the hash of the payment's fields that the contract does not interpret.
 func (e *Envelope) VaultContext() common.Hash {
 	parents := noParents
 	if len(e.Parents) > 0 {
-		parents = crypto.Keccak256Hash(concatHashes(e.Parents))
+		parents = hashWords(e.Parents...)
 	}
-	return crypto.Keccak256Hash(abiWords(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note))
+	return hashWords(vaultContext, e.Prev, wordOf(e.Restart), parents, e.Note)
 }
 
 // VaultSuccessorDigest returns the digest that validators sign to register the next committee with the contract.
 func VaultSuccessorDigest(old, next common.Hash) common.Hash {
-	return crypto.Keccak256Hash(abiWords(vaultSuccessor, old, next))
+	return hashWords(vaultSuccessor, old, next)
 }
 
 // SignForVault signs a digest in the compact form of EIP-2098, which the contract requires: r, then s with the parity

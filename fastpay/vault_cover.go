@@ -19,6 +19,10 @@ const MaxExecutedBelow = 256
 // caller must not rely on the closure until it is answered.
 func (b *Board) CoveredClosure(id ID, max int) (order []*Tx, complete, unread bool) {
 	c := b.payeeClosure(id, max)
+	return c.forPayee(id)
+}
+
+func (c *closure) forPayee(id ID) (order []*Tx, complete, unread bool) {
 	if c.cover == nil {
 		order, complete = c.resolve(id)
 		return order, complete, false

@@ -4,20 +4,19 @@ import (
 	"crypto/ed25519"
 
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
 )
 
 // A list is a settlement batch: payments that a vault settles together, in order. A quorum's signatures of the list
 // replace the QCs of all its payments (section 11). Such a signature is not a vote. It has its own domain tag, so it
 // cannot be turned into a certificate that would prove an equivocation or be missing from the validator's store.
-var vaultList = crypto.Keccak256Hash([]byte("allegro/v1/vault/list"))
+var vaultList = keccak256([]byte("allegro/v1/vault/list"))
 
 // MaxList is the most payments in a list. More do not fit in one transaction.
 const MaxList = 256
 
 // ListDigest returns the digest that validators sign for a non-empty list.
 func (c *Committee) ListDigest(ids []ID) common.Hash {
-	return crypto.Keccak256Hash(abiWords(vaultList, c.id, crypto.Keccak256Hash(concatHashes(ids))))
+	return hashWords(vaultList, c.id, hashWords(ids...))
 }
 
 // SignList signs a list with a validator's vote key. See [Board.MayCosign].

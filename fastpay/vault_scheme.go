@@ -19,7 +19,7 @@ var vaultTraits = traits{
 	// and a leaf's preimage cannot be mistaken for a node's.
 	merkle: merkleHasher{
 		leaf: func(id ID) common.Hash { return id },
-		node: func(left, right common.Hash) common.Hash { return crypto.Keccak256Hash(left[:], right[:]) },
+		node: func(left, right common.Hash) common.Hash { return keccak256(left[:], right[:]) },
 	},
 	successionVoteSize: 2 * ed25519.SignatureSize,
 	guarantee:          "secured", risk: securedRisk,
@@ -38,7 +38,7 @@ func (vaultScheme) setID(c *Committee) {
 		binary.BigEndian.PutUint64(member[4:12], m.Weight) // packed above the address
 		list = append(list, member[:]...)
 	}
-	c.id, c.domain = crypto.Keccak256Hash(list), domainOf(c.ChainID(), c.terms())
+	c.id, c.domain = keccak256(list), domainOf(c.ChainID(), c.terms())
 }
 
 // nonceKey returns a key that the chain never sees. Package tempo labels the outcomes of an account's slots with it.
@@ -64,8 +64,8 @@ func (vaultScheme) txID(c *Committee, e Envelope, _ []byte) ID {
 		fields[0] = vaultPaymentV2
 		fields = append(fields, e.Fee.Bytes32())
 	}
-	body := crypto.Keccak256Hash(concatHashes(append(fields, wordOf(payout), wordOf(e.ValidBefore), e.VaultContext())))
-	return crypto.Keccak256Hash([]byte{0x19, 0x01}, domain[:], body[:])
+	body := hashWords(append(fields, wordOf(payout), wordOf(e.ValidBefore), e.VaultContext())...)
+	return keccak256([]byte{0x19, 0x01}, domain[:], body[:])
 }
 
 func (vaultScheme) signHash(_ *Committee, _ Envelope, id ID) common.Hash { return id }
@@ -82,7 +82,7 @@ func (vaultScheme) checkEnvelope(c *Committee, e Envelope) error {
 
 // voteDigest is the same for all validators, so that the contract computes it only once.
 func (vaultScheme) voteDigest(c *Committee, _ ed25519.PublicKey, count int, root common.Hash) common.Hash {
-	return crypto.Keccak256Hash(abiWords(vaultVotes, c.id, wordOf(uint64(count)), root))
+	return hashWords(vaultVotes, c.id, wordOf(uint64(count)), root)
 }
 
 func (vaultScheme) signVote(key ed25519.PrivateKey, digest common.Hash) ([64]byte, error) {

@@ -35,7 +35,7 @@ func (v *Verifier) Rules() *Rules { return v.rules }
 
 // ParseTx is like [Rules.ParseTx]. For a stored payment it returns the stored value.
 func (v *Verifier) ParseTx(raw []byte) (*Tx, error) {
-	return v.rules.parseTx(raw, v.rules.checkPolicy, v.held, v.sigs)
+	return v.rules.parseTx(raw, true, v.held, v.sigs)
 }
 
 // ParsePayment is like [Rules.ParsePayment].

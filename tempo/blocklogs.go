@@ -163,6 +163,9 @@ func (b *block) accountQueries(kind int, filter logFilter, position int) []logQu
 	return queries
 }
 
+// nonceLogSize is the approximate length of a NonceIncremented log in JSON.
+const nonceLogSize = 600
+
 // applyResults applies the logs in the results to their blocks. It handles every kind except senderTransferLogs.
 func applyResults(queries []logQuery) error {
 	touched := make(map[*block]*accountChanges)
@@ -171,6 +174,9 @@ func applyResults(queries []logQuery) error {
 		b := q.block
 		if touched[b] == nil {
 			touched[b] = new(accountChanges)
+		}
+		if q.kind == nonceLogs {
+			b.outcomes = slices.Grow(b.outcomes, len(q.result)/nonceLogSize)
 		}
 		if err := b.eachLog(q.result, func(log *types.Log) error { return b.applyLog(q.kind, log, touched[b]) }); err != nil {
 			return err

@@ -103,22 +103,23 @@ type Book struct {
 
 	lastCommittee atomic.Pointer[fastpay.Committee] // caches [Book.committee]
 
-	mu          wake.Mutex // guards the fields below
-	payees      map[common.Address]bool
-	added       []common.Address // new payees whose existing payments are still to be scanned
-	open        map[fastpay.ID]*openOrder
-	closed      map[fastpay.ID]struct{} // orders that were closed at startup and are still on the Board; nil after the first scan
-	waiting     map[fastpay.ID]*waiting
-	awaiting    []laneTransfer            // unbounded, but every entry costs its sender money
-	outstanding map[common.Address]*tally // by asset
-	unsettled   int                       // number of the orders in outstanding
-	nextWaiting uint64
-	nextOrder   uint64
-	nextMessage uint64
-	events      eventLog
-	kept        int
-	indexed     uint64        // the request index covers the orders below this number
-	maxLag      time.Duration // bounds the time from any order's payment to its acceptance
+	mu               wake.Mutex // guards the fields below
+	payees           map[common.Address]bool
+	added            []common.Address // new payees whose existing payments are still to be scanned
+	open             map[fastpay.ID]*openOrder
+	closed           map[fastpay.ID]struct{} // orders that were closed at startup and are still on the Board; nil after the first scan
+	waiting          map[fastpay.ID]*waiting
+	awaiting         []laneTransfer            // unbounded, but every entry costs its sender money
+	transfersOrdered bool                      // a transfer in a lane has become an order of its own, which is rare
+	outstanding      map[common.Address]*tally // by asset
+	unsettled        int                       // number of the orders in outstanding
+	nextWaiting      uint64
+	nextOrder        uint64
+	nextMessage      uint64
+	events           eventLog
+	kept             int
+	indexed          uint64        // the request index covers the orders below this number
+	maxLag           time.Duration // bounds the time from any order's payment to its acceptance
 
 	// State of the scan.
 	cursor       uint64      // version of the Board
@@ -166,7 +167,7 @@ func Open(cfg Config) (*Book, error) {
 	b.resolveCapabilities()
 	cfg.Replica.Read(func(board *fastpay.Board) { b.inVault = board.Rules().LaneKind() == fastpay.VaultLane })
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
-	if err := errors.Join(b.load(), b.loadIndexed(), b.loadMaxLag(), b.loadAwaiting(), b.events.load(cfg.Store)); err != nil {
+	if err := errors.Join(b.load(), b.loadIndexed(), b.loadMaxLag(), b.loadAwaiting(), b.loadTransfersOrdered(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	if err := raiseFormat(cfg.Store); err != nil {

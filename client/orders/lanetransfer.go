@@ -84,6 +84,16 @@ func (b *Book) loadAwaiting() error {
 	})
 }
 
+func (b *Book) loadTransfersOrdered() error {
+	first := []byte(storekey.ClientTransferOrder)
+	end := slices.Clone(first)
+	end[len(end)-1]++
+	return b.cfg.Store.Range(first, end, false, func(_, _ []byte) (more bool, err error) {
+		b.transfersOrdered = true
+		return false, nil
+	})
+}
+
 // awaitPayment makes a transfer wait for its payment, unless it already waits or can be decided now.
 func (t *batch) awaitPayment(r Received) error {
 	b := t.book
@@ -139,6 +149,7 @@ func (t *batch) decide(l *laneTransfer) (decided bool, err error) {
 	if waited := b.cfg.Now().Sub(l.since); waited < paymentWait || expected && waited < longPaymentWait {
 		return false, nil
 	}
+	b.transfersOrdered = true
 	if err := t.write.putReceived(transferOrderKey(r.effect()), r); err != nil {
 		return false, err
 	}
@@ -161,6 +172,9 @@ func (b *Book) paymentOf(r *Received) (note common.Hash, expected bool) {
 // order, which then counts toward its request.
 func (t *batch) joinTransferOrder(tx *fastpay.Tx) (joined bool, err error) {
 	b := t.book
+	if !b.transfersOrdered {
+		return false, nil
+	}
 	value, err := b.cfg.Store.Get(transferOrderKey(effectOf(tx)))
 	if value == nil || err != nil {
 		return false, err

@@ -19,7 +19,7 @@ const (
 func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 	joined := map[common.Hash]bool{p.Node.Committee: true}
 	for {
-		changed := r.Replica().Changed()
+		changed := r.Replica().Advanced()
 		now, known := chainTime(r)
 		for _, c := range p.Rules.Committees() {
 			if !known {

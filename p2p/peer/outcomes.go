@@ -78,22 +78,21 @@ func (s outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
 // up on the chain again.
 func (s outcomes) Keep(all []tx76.Outcome) error {
 	w := s.store.NewWrite()
-	latest := make(map[tx76.Lane]uint64, len(all))
+	latest := make(map[tx76.Lane]*tx76.Outcome)
 	for i := range all {
 		o := &all[i]
 		lane := o.Slot().Lane
-		if _, known := latest[lane]; !known {
-			switch stored, err := s.Last(lane); {
-			case err != nil:
-				return err
-			case stored != nil:
-				latest[lane] = stored.Nonce
-			}
+		if other := latest[lane]; other == nil || other.Nonce <= o.Nonce {
+			latest[lane] = o
 		}
-		if o.Nonce < latest[lane] {
+	}
+	for lane, o := range latest {
+		switch last, err := s.Last(lane); {
+		case err != nil:
+			return err
+		case last != nil && o.Nonce < last.Nonce:
 			continue // an older outcome that was looked up
 		}
-		latest[lane] = o.Nonce
 		stored := storedOutcome{
 			Nonce: o.Nonce, TxHash: o.TxHash, BlockHash: o.BlockHash, Number: o.BlockNumber, Time: o.BlockTime, Index: o.TxIndex,
 			Success: o.Success, Attempted: o.Attempted, Outflow: o.Outflow, Plain: uint64(o.Plain), VaultFee: o.VaultFee,

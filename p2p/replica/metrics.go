@@ -21,7 +21,6 @@ type metrics struct {
 	fetches   *prometheus.CounterVec
 	overQuota prometheus.Counter
 	evidence  *prometheus.CounterVec
-	dropped   *prometheus.CounterVec
 	conflicts prometheus.Counter
 	payments  prometheus.Gauge
 	expired   prometheus.Counter
@@ -29,6 +28,8 @@ type metrics struct {
 	// Counters that every payment updates are looked up only once.
 	stages map[fastpay.Stage]prometheus.Counter
 	voters []prometheus.Counter // children of votes, by signer index
+
+	droppedPayments, droppedVotes, droppedSettled prometheus.Counter
 
 	last         fastpay.Dropped
 	lastExemplar time.Time // when qcLatency last got an exemplar
@@ -53,11 +54,12 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		fetches:   set.Counter("allegro_sync_fetches_total", "Sync requests that this peer sent, by reason and result.", "kind", "result"),
 		overQuota: set.Counter("allegro_sync_turned_away_total", "Unknown payments that were not fetched because the validators that voted for them exceeded their fetch quota.").WithLabelValues(),
 		evidence:  set.Counter("allegro_equivocation_total", "Proven equivocations, by kind of offender and, for a validator, by index.", "kind", "validator"),
-		dropped:   set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what"),
 		conflicts: set.Counter("allegro_head_conflicts_total", "Finalized blocks reported by validators that differ from this peer's, counted once per validator and height.").WithLabelValues(),
 		payments:  set.Gauge("allegro_board_payments", "Payments on the Board.").WithLabelValues(),
 		expired:   set.Counter("allegro_certified_expired_total", "Certified payments that expired without being executed.").WithLabelValues(),
 	}
+	dropped := set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what")
+	m.droppedPayments, m.droppedVotes, m.droppedSettled = dropped.WithLabelValues("payment"), dropped.WithLabelValues("stray_vote"), dropped.WithLabelValues("settled")
 	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // never registered
 	for _, s := range fastpay.Stages() {
 		m.stages[s] = m.stage.WithLabelValues(string(s)) // export 0, or the first stuck or lost payment would not show as an increase
@@ -70,9 +72,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 // observeBoard copies the Board's own counts.
 func (m *metrics) observeBoard(b *fastpay.Board) {
 	d := b.Dropped()
-	m.dropped.WithLabelValues("payment").Add(float64(d.Payments - m.last.Payments))
-	m.dropped.WithLabelValues("stray_vote").Add(float64(d.Votes - m.last.Votes))
-	m.dropped.WithLabelValues("settled").Add(float64(d.Settled - m.last.Settled))
+	m.droppedPayments.Add(float64(d.Payments - m.last.Payments))
+	m.droppedVotes.Add(float64(d.Votes - m.last.Votes))
+	m.droppedSettled.Add(float64(d.Settled - m.last.Settled))
 	m.last = d
 	m.payments.Set(float64(b.Len()))
 }

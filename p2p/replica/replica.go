@@ -99,6 +99,7 @@ type Replica struct {
 	backlog  backlog
 	blocks   []BlockSeen
 	changed  wake.Broadcast
+	advanced wake.Broadcast
 	waiters  map[fastpay.ID][]*waiter
 	missing  missingSet
 	forks    forks
@@ -325,8 +326,14 @@ func (r *Replica) runSaver(ctx context.Context) error {
 	}
 }
 
-// Wake triggers [Replica.Changed], to signal a change outside the Board.
-func (r *Replica) Wake() { r.changed.Notify() }
+// Wake triggers [Replica.Changed] and [Replica.Advanced], to signal a change outside the Board.
+func (r *Replica) Wake() {
+	r.changed.Notify()
+	r.advanced.Notify()
+}
+
+// Advanced returns a channel that is closed at the next update from the chain node. Call it before reading.
+func (r *Replica) Advanced() <-chan struct{} { return r.advanced.Next() }
 
 // Changed returns a channel that is closed at the next change of the Board. Call it before reading, so that no change
 // is missed.
@@ -365,11 +372,8 @@ func (r *Replica) applyChain(v fastpay.ChainView, seen time.Time) error {
 	r.observeBlock(v.Latest, seen)
 	r.board.ApplyChain(v)
 	r.compareHeads(v.Finalized)
-	err := r.commit(before)
-	if r.board.Version() == before {
-		r.changed.Notify() // a new block wakes waiters even if it changed no payment
-	}
-	return err
+	r.Wake() // even if the block has changed no payment
+	return r.commit(before)
 }
 
 // Tx implements [fastpay.Memory], so that stored payments are not verified again.

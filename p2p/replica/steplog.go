@@ -144,7 +144,7 @@ func (r *Replica) timeline(t *stepLog) Timeline {
 func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	height, at := r.board.Latest().Number, r.tickOf(now)
 	t, _ := i.Note().(*stepLog)
-	if t == nil && r.history != nil && r.history.has(i.Tx()) {
+	if t == nil && r.history != nil && !i.Promised() && r.history.has(i.Tx()) { // a payment that arrives promised was just signed
 		t = unloaded // the Board had evicted it
 	}
 	if t == nil {

@@ -61,8 +61,12 @@ func (t *jsonCache) logsOf(b *block) ([]byte, []int) {
 	if !t.enabled || t.logs != nil {
 		return t.logs, t.ends
 	}
-	const payment = 4 * 640 // approximate JSON size of a payment's logs
-	t.logs = make([]byte, 0, 16+payment*len(b.txs))
+	const logSize = 720 // enough for the JSON of a log with four topics and one word of data
+	logs := 0
+	for _, tx := range b.txs {
+		logs += len(tx.receipt.Logs)
+	}
+	t.logs, t.ends = make([]byte, 0, logs*logSize), make([]int, 0, logs)
 	for _, tx := range b.txs {
 		for _, l := range tx.receipt.Logs {
 			t.logs = append(appendLog(t.logs, l), ',')
