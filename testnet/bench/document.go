@@ -102,13 +102,15 @@ type RunDocument struct {
 	Syncs          float64         `json:"syncs_per_validator,omitempty"`
 	Batch          float64         `json:"votes_per_signature,omitempty"`
 	Heap           uint64          `json:"heap_bytes,omitempty"`
+	Heaps          []uint64        `json:"heap_bytes_by_tenths,omitempty"`
 	SettleSeconds  float64         `json:"settled_after_seconds,omitempty"`
 	Certificates   int             `json:"certificates_checked"`
 	Curve          []float64       `json:"payments_per_second_by_tenths"`
 	Unnotified     int             `json:"payee_not_notified"`
 	// With separate processes, these are the CPU times per payment of one validator, and of its payer and payee together.
-	ValidatorCPU float64 `json:"validator_cpu_us,omitempty"`
-	WalletCPU    float64 `json:"wallet_cpu_us,omitempty"`
+	ValidatorCPU float64           `json:"validator_cpu_us,omitempty"`
+	WalletCPU    float64           `json:"wallet_cpu_us,omitempty"`
+	Capacity     *CapacityDocument `json:"validator_capacity,omitempty"`
 }
 
 // Kinds of runs.

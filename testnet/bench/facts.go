@@ -38,13 +38,26 @@ func (r *RunDocument) Facts() []Fact {
 		{"Refused", r.refused()},
 		{"CPU per payment", fmt.Sprintf("%s µs, of which signatures need %.0f %%", grouped(r.CPU), 100*r.SignatureShare)},
 		{"… by role, with --processes", r.roles()},
+		{"… serial at a validator", r.Capacity.serialText()},
+		{"… projected payments/s by cores", r.Capacity.projectionText()},
 		{"Allocated per payment", fmt.Sprintf("%.1f KiB", r.Allocated/1024)},
 		{"Sent per payment", fmt.Sprintf("%.1f KiB in %.1f messages", r.Sent/1024, r.Messages)},
 		{"Syncs per payment and validator", fmt.Sprintf("%.3g", r.Syncs)},
 		{"Votes per signature", digits(r.Batch)},
+		{"Heap during the run, by tenths", r.heaps()},
 		{"Heap afterwards", fmt.Sprintf("%.1f MiB", float64(r.Heap)/(1<<20))},
 		{"Certificates checked", grouped(float64(r.Certificates))},
 	}
+}
+
+func (r *RunDocument) heaps() (text string) {
+	if len(r.Heaps) == 0 {
+		return "–"
+	}
+	for _, bytes := range r.Heaps {
+		text += fmt.Sprintf("%d ", bytes>>20)
+	}
+	return text + "MiB"
 }
 
 // roles formats the CPU time per payment of each role.

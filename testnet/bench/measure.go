@@ -12,6 +12,8 @@ const (
 	// Each part of the floor is measured for 1/floorShare of a run, within leastFloor and mostFloor.
 	floorShare            = 4
 	leastFloor, mostFloor = 50 * time.Millisecond, 5 * time.Second
+	// maxQuietRun limits the run between two blocks, because payments that never settle would fill the memory and expire.
+	maxQuietRun = 30 * time.Second
 	// settleGrace is the time after a run that does not count against settlement, because the last payments must wait
 	// for the next block.
 	settleGrace = 2 * settleTime
@@ -28,6 +30,10 @@ func Measure(ctx context.Context, cfg Config, load Load) (*Document, error) {
 	}
 	before := whole
 	for _, cfg.Settle = range []bool{false, true} {
+		load := load
+		if !cfg.Settle {
+			load.For = min(load.For, maxQuietRun)
+		}
 		all, err := measure(ctx, cfg, load)
 		if err != nil {
 			return nil, err
@@ -129,10 +135,11 @@ func (m *measured) document(f *Floor) RunDocument {
 		QC: m.QC.document(), Standing: m.Standing.document(), Told: m.Told.document(), After: m.After.document(),
 		CPU: each(us(u.CPU)), Allocated: each(float64(u.Allocated)), Sent: each(float64(u.Sent)), Messages: each(float64(u.Messages)),
 		Syncs: each(float64(u.Syncs)) / float64(m.cfg.Validators), Batch: w.Batch, Heap: m.Heap, SettleSeconds: m.Late.Seconds(), Certificates: m.certificates,
-		Curve: m.curve(), Unnotified: m.Unnotified,
+		Curve: m.curve(), Unnotified: m.Unnotified, Heaps: m.Heaps,
 	}
 	if m.cfg.Program != "" {
 		d.ValidatorCPU, d.WalletCPU = each(us(u.ValidatorCPU))/float64(m.cfg.Validators), each(us(u.LocalCPU))
+		d.Capacity = m.serial.document(d.ValidatorCPU)
 	}
 	if m.cfg.Settle {
 		d.Kind = kindSettled

@@ -105,6 +105,7 @@ func (n *Network) fundWallets(grants []testnet.Grant) error {
 // remote is the metrics endpoint of a process.
 type remote struct {
 	ctx  context.Context
+	name string
 	url  string
 	role p2p.Role
 }
@@ -140,7 +141,7 @@ func (n *Network) findRemotes(ctx context.Context) error {
 	}
 	for _, row := range rows {
 		if row.Metrics != nil {
-			n.remotes = append(n.remotes, remote{context.WithoutCancel(ctx), *row.Metrics, p2p.Role(row.Role)})
+			n.remotes = append(n.remotes, remote{context.WithoutCancel(ctx), row.Name, *row.Metrics, p2p.Role(row.Role)})
 		}
 	}
 	return nil

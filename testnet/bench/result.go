@@ -34,8 +34,10 @@ type Result struct {
 	Told, After Latencies
 	// Curve is the number of payments certified in each tenth of a second since the load started.
 	Curve     []int
-	Usage     Usage  // in the measured period
-	Heap      uint64 // bytes in use after it
+	Usage     Usage    // in the measured period
+	Heap      uint64   // bytes in use after it
+	Heaps     []uint64 // bytes that this process's peers and chain use after each tenth of the measured period
+	serial    serialSamples
 	certified []fastpay.ID
 	// Late is the time from the end of the run until the last payment was in a block, if payments settle.
 	Late time.Duration

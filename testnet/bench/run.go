@@ -135,8 +135,13 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := n.await(ctx, r, r.ramp+load.For, done); err != nil {
-		return nil, err
+	profiled := n.profileValidators(paying, load.For)
+	heaps := make([]uint64, heapSamples)
+	for i := range heaps {
+		if err := n.await(ctx, r, r.ramp+load.For*time.Duration(i+1)/heapSamples, done); err != nil {
+			return nil, err
+		}
+		heaps[i] = n.liveHeap(r)
 	}
 	r.over.Store(true)
 	end := time.Since(r.begin)
@@ -145,7 +150,8 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 		return nil, err
 	}
 	<-done
-	if err := errors.Join(failed, ctx.Err()); err != nil {
+	serial, err := profiled()
+	if err := errors.Join(err, failed, ctx.Err()); err != nil {
 		return nil, err
 	}
 	var late time.Duration
@@ -157,7 +163,7 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 		late = settled.Sub(r.begin) - end
 	}
 	out := r.result(end, after.since(before), n.awaitNotifications(ctx, r))
-	out.Late, out.Heap = late, heap()
+	out.Late, out.Heap, out.Heaps, out.serial = late, heap(), heaps, serial
 	return out, nil
 }
 

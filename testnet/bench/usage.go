@@ -2,8 +2,10 @@ package bench
 
 import (
 	"fmt"
+	"reflect"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
@@ -76,6 +78,25 @@ func heap() uint64 {
 	debug.FreeOSMemory() // also frees finalized objects, and leaves an idle peer no memory to return later
 	runtime.ReadMemStats(&memory)
 	return memory.HeapAlloc
+}
+
+// heapSamples is the length of [Result.Heaps].
+const heapSamples = 10
+
+// liveHeap returns the bytes that the last garbage collection found in use, without the benchmark's records of a run.
+func (n *Network) liveHeap(r *run) uint64 {
+	r.mu.Lock()
+	own := uintptr(cap(r.records)) * reflect.TypeFor[record]().Size()
+	r.mu.Unlock()
+	for _, l := range n.listeners {
+		l.mu.Lock()
+		own += uintptr(cap(l.received)) * reflect.TypeFor[notification]().Size()
+		l.mu.Unlock()
+	}
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	live := sample[0].Value.Uint64()
+	return live - min(live, uint64(own))
 }
 
 // add adds one peer's metrics.
