@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// batchDivisor sets the batch size: the journal waits for an eighth as many entries as there are pending payments.
-	// That adds at most an eighth to their latency, and a single payment does not wait at all.
-	batchDivisor = 8
+	// batchDivisor sets the batch size: the journal waits for half as many entries as there are pending payments.
+	// Few batches are then in flight at any rate, and a single payment does not wait at all.
+	batchDivisor = 2
 	// maxGather limits that wait.
-	maxGather = 4 * time.Millisecond
+	maxGather = 8 * time.Millisecond
 )
 
 // journal writes signed payments to disk and then sends them. Concurrent payments share one sync and one message.

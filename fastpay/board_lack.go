@@ -25,6 +25,9 @@ const maxLack = 256
 // [Board.CoveredClosure] report false.
 func (b *Board) Lack(id ID) Lack {
 	lack := Lack{Lanes: make(map[common.Hash]uint64)}
+	if b.reuseWalk(id, maxLack) != nil {
+		return lack
+	}
 	todo, seen := []ID{id}, make(map[ID]bool)
 	unread := false
 	if c := b.payeeClosure(id, maxLack); c.cover != nil {

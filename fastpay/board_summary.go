@@ -18,11 +18,11 @@ type ClosureSummary struct {
 	Unread bool
 }
 
-// laneWalk is a finished walk over a closure that lies within one lane and has no citations. The walk for the lane's next
-// payment would begin with the same steps, so it continues this one.
+// laneWalk is a finished walk over a closure that lies within one lane, has no citations and shows no risk. The walk for
+// any other payment of that chain would take the same steps, so it is a part of this one or continues it.
 type laneWalk struct {
-	summary ClosureSummary
-	cover   *cover
+	order []*Tx
+	cover *cover
 }
 
 // laneWalks holds the last walk of each lane, for one state of the chain.
@@ -33,50 +33,54 @@ type laneWalks struct {
 }
 
 // SummarizeClosure examines the closure of a payment, which is incomplete if it has more than max payments. Between two
-// updates of the chain, consecutive payments of a lane that cite nothing take constant time each.
+// updates of the chain, the payments of a lane that cite nothing take constant time each.
 func (b *Board) SummarizeClosure(id ID, max int) ClosureSummary {
-	rec := b.records[id]
-	if rec == nil {
-		return ClosureSummary{}
+	if order := b.reuseWalk(id, max); order != nil {
+		return ClosureSummary{Order: order, Complete: true, Depth: len(order) - 1, Expires: b.deadline(b.records[id]).time}
 	}
-	if chain, end := b.revision().chain, b.rules.End(rec.committee); b.walks.chain != chain || b.walks.end != end {
-		b.walks = laneWalks{make(map[*laneRecords]laneWalk), chain, end}
-	}
-	last, found := b.walks.byLane[rec.lane]
-	delete(b.walks.byLane, rec.lane)
-	if found && last.extend(b, rec, max) {
-		b.walks.byLane[rec.lane] = last
-		return last.summary
-	}
-
 	c := b.payeeClosure(id, max)
 	order, complete, unread := c.forPayee(id)
 	if len(order) == 0 {
 		return ClosureSummary{Complete: complete}
 	}
-	s := ClosureSummary{Order: order, Complete: true, Unread: unread}
+	s := b.risks(order)
+	s.Order, s.Complete, s.Unread = slices.Clip(order), true, s.Unread || unread
 	s.Depth, s.Expires = Depth(order)
-	s.addRisks(b, order)
-	if c.withinLane(rec.lane, order) {
-		b.walks.byLane[rec.lane] = laneWalk{s, c.cover}
+	if lane := b.records[id].lane; !s.risky() && c.withinLane(lane, order) {
+		b.walks.byLane[lane] = laneWalk{order, c.cover}
 	}
 	return s
 }
 
-// extend adds the lane's next payment to the walk. If it reports false, the walk must be discarded.
-func (w *laneWalk) extend(b *Board, rec *record, max int) bool {
-	s, n := &w.summary, len(w.summary.Order)
-	below, pending := b.pendingBelow(rec)
-	if !pending || below != s.Order[n-1].id {
-		return false
+// reuseWalk returns a payment's closure if it follows from the last walk of its lane and shows no risk, and otherwise nil.
+func (b *Board) reuseWalk(id ID, max int) []*Tx {
+	rec := b.records[id]
+	if rec == nil {
+		return nil
 	}
-	c := closure{board: b, max: max, alone: true, cover: w.cover, order: s.Order, done: map[ID]bool{below: true}}
-	if !c.visit(rec.tx.id) || len(c.order) != n+1 || !c.withinLane(rec.lane, c.order[n:]) {
-		return false
+	if chain, end := b.revision().chain, b.rules.End(rec.committee); b.walks.chain != chain || b.walks.end != end {
+		b.walks = laneWalks{make(map[*laneRecords]laneWalk), chain, end}
 	}
-	s.Order, s.Depth, s.Expires = c.order, n, min(s.Expires, rec.tx.env.ValidBefore)
-	s.addRisks(b, []*Tx{s.Order[0], rec.tx}) // the failed predecessor of the first may have arrived since
-	return true
+	w, found := b.walks.byLane[rec.lane]
+	if !found || rec.tx.env.Seq < w.order[0].env.Seq {
+		return nil
+	}
+	known, index := len(w.order), rec.tx.env.Seq-w.order[0].env.Seq
+	top := w.order[known-1].id
+	c := closure{board: b, max: max, alone: true, cover: w.cover, order: w.order, done: map[ID]bool{top: true}}
+	delete(b.walks.byLane, rec.lane) // a walk that fails has changed the cover
+	if index >= uint64(known) && !(c.visit(id) && uint64(len(c.order)) == index+1 && c.order[known].env.Prev == top) {
+		return nil
+	}
+	// The first payment is checked again, because a failed predecessor may have arrived since.
+	if added := c.order[known:]; !c.withinLane(rec.lane, added) || b.risks(added).risky() || b.risks(c.order[:1]).risky() {
+		return nil
+	}
+	b.walks.byLane[rec.lane] = laneWalk{c.order, c.cover}
+	if c.order[index] != rec.tx || int(index) >= max {
+		return nil
+	}
+	return slices.Clip(c.order[:index+1])
 }
 
 // withinLane reports whether the steps that added some payments have relied only on a lane and its payer's balance.
@@ -87,8 +91,12 @@ func (c *closure) withinLane(lane *laneRecords, added []*Tx) bool {
 	return !slices.ContainsFunc(added, func(tx *Tx) bool { return tx.lane != lane.id || len(tx.env.Parents) > 0 })
 }
 
-func (s *ClosureSummary) addRisks(b *Board, payments []*Tx) {
-	s.Unfunded = s.Unfunded || b.Unfunded(payments)
-	s.MayExit = s.MayExit || b.MayExit(payments)
-	s.Unread = s.Unread || slices.ContainsFunc(payments, func(tx *Tx) bool { return b.Unread(tx.id) })
+// risks returns a summary with only the risks of some payments.
+func (b *Board) risks(payments []*Tx) ClosureSummary {
+	return ClosureSummary{
+		Unfunded: b.Unfunded(payments), MayExit: b.MayExit(payments),
+		Unread: slices.ContainsFunc(payments, func(tx *Tx) bool { return b.Unread(tx.id) }),
+	}
 }
+
+func (s ClosureSummary) risky() bool { return s.Unfunded || s.MayExit || s.Unread }

@@ -21,6 +21,12 @@ func TestContinuedWalkEqualsANewOne(t *testing.T) {
 		caching, plain := payee{Board: n.newBoard(nil), t: t, n: n}, payee{Board: n.newBoard(nil), t: t, n: n}
 		both := func(f func(payee)) { f(caching); f(plain) }
 		both(func(p payee) { p.block(1_100) })
+		certify := func(p payee, tx *Tx) {
+			_ = p.AddTx(tx) // it may be known
+			for _, votes := range n.ballots(t, tx.ID()) {
+				_ = p.AddBatch(votes)
+			}
+		}
 		credit := n.pay(t, 0, 1, 8, kind)
 		var lane []*Tx
 		executed := 0
@@ -34,7 +40,7 @@ func TestContinuedWalkEqualsANewOne(t *testing.T) {
 			case 0:
 				edits = append(edits, citing(credit))
 			case 1:
-				both(func(p payee) { _ = p.AddQC(n.qc(t, credit)) }) // it may be known
+				both(func(p payee) { certify(p, credit) })
 			case 2, 3:
 				upTo := executed + random.IntN(step-executed+1)
 				both(func(p payee) { p.block(20, lane[executed:upTo]...) })
@@ -43,7 +49,7 @@ func TestContinuedWalkEqualsANewOne(t *testing.T) {
 			tx := n.pay(t, 1, 2, 1+random.Uint64N(3), edits...)
 			lane = append(lane, tx)
 			if event != 4 {
-				both(func(p payee) { p.receive(tx) })
+				both(func(p payee) { certify(p, tx) })
 			}
 			if event > 15 || step == 1 {
 				both(func(p payee) {
@@ -54,7 +60,7 @@ func TestContinuedWalkEqualsANewOne(t *testing.T) {
 			if caching.walks.chain == caching.revision().chain {
 				continued += len(caching.walks.byLane)
 			}
-			plain.walks = laneWalks{}
+			plain.walks, tx = laneWalks{}, lane[max(step-random.IntN(3), 0)]
 			if got, want := caching.SummarizeClosure(tx.ID(), 12), plain.SummarizeClosure(tx.ID(), 12); !reflect.DeepEqual(got, want) {
 				t.Fatalf("seed %d, payment %d: got %+v, want %+v", seed, step, got, want)
 			}

@@ -25,7 +25,7 @@ type digest [sha256.Size]byte
 
 // verification is a running or recent verification of a payment.
 type verification struct {
-	done chan struct{} // closed when tx and err are set
+	done sync.WaitGroup // waits until tx and err are set
 	tx   *fastpay.Tx
 	err  error
 }
@@ -51,14 +51,15 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 	}
 	if s != nil {
 		v.mu.Unlock()
-		<-s.done
+		s.done.Wait()
 		return s.tx, s.err
 	}
 	if len(v.current) >= maxVerifications/2 {
 		clear(v.previous)
 		v.current, v.previous = v.previous, v.current
 	}
-	s = &verification{done: make(chan struct{})}
+	s = new(verification)
+	s.done.Add(1)
 	v.current[key] = s
 	v.mu.Unlock()
 
@@ -75,7 +76,7 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 				}
 			}
 		}
-		close(s.done)
+		s.done.Done()
 	}()
 	tx, err = v.ParseTx(raw)
 	return tx, err

@@ -3,6 +3,7 @@ package validator
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -11,11 +12,12 @@ import (
 )
 
 const (
-	// votePace is the minimum time between two batches of votes, per vote in the first batch. A single vote is never
-	// delayed, and under load many votes share one sync and one signature.
-	votePace = 350 * time.Microsecond
+	// The time between two batches is at least votePace times the square root of the votes in the first. It therefore grows in
+	// proportion to the rate, by 4 ms for every 1,000 votes a second, and many votes share one sync and one signature. A single
+	// vote delays nothing.
+	votePace = 2 * time.Millisecond
 	// maxGather is the longest such delay.
-	maxGather = 16 * time.Millisecond
+	maxGather = 32 * time.Millisecond
 )
 
 // runCommitter syncs votes to disk, one sync per batch, and passes them to the signer. A failed sync halts signing
@@ -55,7 +57,7 @@ func (v *Validator) runCommitter(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
-		if gather := min(time.Duration(len(batch))*votePace, maxGather) - took; len(batch) > 1 && gather > 0 {
+		if gather := min(time.Duration(math.Sqrt(float64(len(batch)))*float64(votePace)), maxGather) - took; len(batch) > 1 && gather > 0 {
 			if err := wake.Sleep(ctx, gather); err != nil {
 				return err
 			}

@@ -1,7 +1,6 @@
 package acceptance
 
 import (
-	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -23,5 +22,5 @@ func (pay *Payment) ReadClosure(board *fastpay.Board, id fastpay.ID, max int) (c
 	pay.Depth, pay.Complete = s.Depth, true
 	pay.Unfunded, pay.MayExit, pay.Unread = s.Unfunded, s.MayExit, s.Unread || unreadBalance
 	pay.Margin = time.Duration(int64(min(s.Expires, deadline))-int64(board.Latest().Time)) * time.Second
-	return slices.Clip(s.Order), true
+	return s.Order, true
 }

@@ -2,6 +2,7 @@ package orders
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -214,7 +215,13 @@ func (t *batch) addMessage(o *openOrder, f paymentState, kind Kind) error {
 	}
 	o.Messages = append(o.Messages, stored)
 	b.events.add(t.write, f.id, kind)
-	return t.put(f.id, o.storedOrder)
+	if err := t.put(f.id, o.storedOrder); err != nil || !b.cfg.Told {
+		return err
+	}
+	fresh := &freshOrder{*o.storedOrder, f.qc}
+	fresh.Messages = slices.Clone(o.Messages)
+	t.queued[len(t.queued)-1].fresh = fresh
+	return nil
 }
 
 // enqueue gives a message the next number and queues it when the batch commits.
@@ -222,5 +229,5 @@ func (t *batch) enqueue(l queueKey, id fastpay.ID, m *storedMessage) {
 	m.Number = t.book.nextMessage
 	t.book.nextMessage++
 	t.write.set(numberKey(storekey.ClientUndelivered, m.Number, id), []byte(m.Kind))
-	t.queued = append(t.queued, batchMessage{l, queuedMessage{m.Number, id, m.Kind}})
+	t.queued = append(t.queued, batchMessage{l, queuedMessage{number: m.Number, id: id, kind: m.Kind}})
 }

@@ -213,7 +213,7 @@ func (b *Book) load() error {
 		if !known || s == nil {
 			return fmt.Errorf("store is damaged: order %s has an undelivered message but is missing", id)
 		}
-		b.outbox.add(s.queue(), queuedMessage{number, id, Kind(value)})
+		b.outbox.add(s.queue(), queuedMessage{number: number, id: id, kind: Kind(value)})
 		b.nextMessage = number + 1
 		return nil
 	})

@@ -18,5 +18,6 @@ func (b *Book) Look() int {
 func (b *Book) RetriedCount() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.retryLimited())
+	limited, _ := b.appendLimited(nil)
+	return len(limited)
 }

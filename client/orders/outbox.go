@@ -22,7 +22,17 @@ type queuedMessage struct {
 	number uint64
 	id     fastpay.ID
 	kind   Kind
+	fresh  *freshOrder // nil if the order must be read from the store
 }
+
+// freshOrder is a copy of an order as it was just stored. It saves reading the order back to deliver a new message.
+type freshOrder struct {
+	storedOrder
+	qc *fastpay.QC // nil if it must be read from the store
+}
+
+// maxFresh bounds the copies that a slow receiver can accumulate.
+const maxFresh = 1_024
 
 // queue is a non-empty queue of messages. Its other fields concern the first message.
 type queue struct {
@@ -45,6 +55,7 @@ type outbox struct {
 	queues       map[queueKey]*queue
 	ready        []*queue            // idle queues that are not failing, in the order of their turns
 	failing      map[*queue]struct{} // queues whose first message has failed
+	length       int                 // messages in all queues
 	busy         int                 // attempts in progress
 	acknowledged []acknowledgement   // that are not stored yet
 	receiver     receiverState
@@ -66,6 +77,9 @@ func (o *outbox) add(key queueKey, m queuedMessage) {
 		q = &queue{key: key}
 		o.queues[key], o.ready = q, append(o.ready, q)
 		o.changed.Notify()
+	}
+	if o.length++; o.length > maxFresh {
+		m.fresh = nil
 	}
 	q.messages = append(q.messages, m)
 	o.metrics.undelivered.Inc()

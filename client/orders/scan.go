@@ -45,6 +45,7 @@ type scanResult struct {
 func (b *Book) scan() (result scanResult) {
 	now := b.cfg.Now()
 	behind := b.fetcher.Behind()
+	var unshared []fastpay.ID
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		ids, upTo := board.Since(b.cursor, board.Len())
 		latest := board.Latest()
@@ -74,7 +75,7 @@ func (b *Book) scan() (result scanResult) {
 		if b.stale {
 			result.wait = recheckInterval - now.Sub(b.rechecked)
 			if result.wait <= 0 {
-				ids = append(ids, b.retryLimited()...)
+				ids, unshared = b.appendLimited(ids)
 				result.wait, b.stale, b.rechecked = 0, false, now
 			}
 		}
@@ -88,23 +89,26 @@ func (b *Book) scan() (result scanResult) {
 			result.states[i] = b.stateOf(board, c.tx)
 		}
 	})
+	for _, id := range unshared {
+		b.cfg.Share(id)
+	}
 	b.closed = nil // only the first scan covers the whole Board, and must not delay new payments
 	return result
 }
 
-// retryLimited returns the payments that wait for a limit. For those that are not shared yet, which are numerous under
-// load, it only repeats the request to share them: no limit matters until the Board reports that change.
-func (b *Book) retryLimited() (ids []fastpay.ID) {
+// appendLimited appends the payments that wait for a limit. It returns those that are still to be shared separately. They are
+// numerous under load, and no limit matters until the Board reports that change.
+func (b *Book) appendLimited(ids []fastpay.ID) (_, unshared []fastpay.ID) {
 	for id, w := range b.waiting {
 		switch {
 		case !w.decision.Limited, w.tooDeep:
 		case !w.unshared:
 			ids = append(ids, id)
 		case b.cfg.Share != nil:
-			b.cfg.Share(id)
+			unshared = append(unshared, id)
 		}
 	}
-	return ids
+	return ids, unshared
 }
 
 // restorePayment adds the evicted payment of an open order to the Board again, which then reads its outcome from the
@@ -162,12 +166,6 @@ func (b *Book) readClosure(board *fastpay.Board, f *paymentState) {
 	item, _ := board.Item(f.id)
 	if below, _ := item.Below(); below >= maxClosure && !board.Unread(f.id) {
 		f.tooDeep = true
-		return
-	}
-	// The last vote usually follows the QC at once. Until then, walking the closure is useful only to start fetches, and
-	// the successor of an accepted payment needs none.
-	if env := f.tx.Envelope(); !board.Shared(f.id) && len(env.Parents) == 0 && b.open[env.Prev] != nil {
-		f.payment.Complete, f.payment.Unshared = true, true
 		return
 	}
 	order, complete := f.payment.ReadClosure(board, f.id, maxClosure)

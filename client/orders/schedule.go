@@ -109,6 +109,8 @@ func (o *outbox) succeed(a *attempt, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	q, r := a.queue, &o.receiver
+	q.messages[0].fresh = nil
+	o.length--
 	*q = queue{key: q.key, messages: q.messages[1:]}
 	delete(o.failing, q)
 	o.release(q)

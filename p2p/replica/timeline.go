@@ -112,6 +112,22 @@ func (r *Replica) Timeline(id fastpay.ID) (Timeline, bool) {
 	return r.timeline(r.stepLogOf(item)), true
 }
 
+// QuorumTime returns the time from the first vote for a payment until its QC, or 0 if this run has not observed both.
+func (r *Replica) QuorumTime(id fastpay.ID) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	item, held := r.board.Item(id)
+	if !held {
+		return 0
+	}
+	t := r.stepLogOf(item)
+	first := slices.IndexFunc(t.steps, func(s step) bool { return stepKinds[s.kind] == EventVote })
+	if first < 0 || t.steps[first].at <= 0 || t.qc <= 0 {
+		return 0
+	}
+	return r.timeOf(t.qc).Sub(r.timeOf(t.steps[first].at))
+}
+
 // BlocksSeen returns the recently seen blocks in ascending order.
 func (r *Replica) BlocksSeen() []BlockSeen {
 	r.mu.Lock()

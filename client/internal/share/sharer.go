@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// voteDelay is how long a payee waits for the remaining votes, which make it unnecessary to send the QC.
-	voteDelay = 10 * time.Millisecond
+	// The remaining votes make it unnecessary to send a QC. A payee waits for them as long as the quorum took, within these
+	// bounds. With a fixed delay, payees would add the most work when the validators are busiest.
+	minVoteDelay, maxVoteDelay = 10 * time.Millisecond, time.Second
 	// retryPause is how long a validator that has not confirmed a QC receives no further one.
 	retryPause = time.Second
 )
@@ -26,6 +27,7 @@ const (
 type Replica interface {
 	Read(f func(*fastpay.Board))
 	Update(f func(*fastpay.Board)) error
+	QuorumTime(id fastpay.ID) time.Duration
 }
 
 // Network connects to the validators. [p2p.Node] implements it.
@@ -40,11 +42,11 @@ type Network interface {
 type Sharer struct {
 	replica Replica
 	sent    prometheus.Counter
-	due     wake.Signal // there are requests
+	due     wake.Signal // requests may be overdue
 	answers chan answer
 
-	mu        sync.Mutex // guards requested
-	requested map[fastpay.ID]struct{}
+	mu        sync.Mutex               // guards requested
+	requested map[fastpay.ID]time.Time // when each was first requested
 
 	// The goroutine of Run owns these.
 	chains map[generation]*unsharedChain
@@ -77,19 +79,21 @@ type answer struct {
 func New(replica Replica, sent prometheus.Counter) *Sharer {
 	return &Sharer{
 		replica: replica, sent: sent,
-		due: wake.NewSignal(), answers: make(chan answer), requested: make(map[fastpay.ID]struct{}),
+		due: wake.NewSignal(), answers: make(chan answer), requested: make(map[fastpay.ID]time.Time),
 		chains: make(map[generation]*unsharedChain), busy: make(map[p2p.PeerID]bool),
 	}
 }
 
-// Share has a certified payment confirmed, unless the remaining votes arrive first. It does not block.
+// Share has a certified payment confirmed, unless the remaining votes arrive first. The caller must not hold the Board's lock.
 func (s *Sharer) Share(id fastpay.ID) {
-	time.AfterFunc(voteDelay, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.requested[id] = struct{}{}
-		s.due.Notify()
-	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.requested) == 0 {
+		time.AfterFunc(minVoteDelay, s.due.Notify)
+	}
+	if _, known := s.requested[id]; !known {
+		s.requested[id] = time.Now()
+	}
 }
 
 // Run works until ctx ends or the store fails.
@@ -125,16 +129,30 @@ func (s *Sharer) Run(ctx context.Context, network Network) error {
 	}
 }
 
-// takeRequests adds the requested payments to their chains.
-func (s *Sharer) takeRequests() {
+// overdue removes and returns the requested payments whose remaining votes should have arrived.
+func (s *Sharer) overdue() (ids []fastpay.ID) {
 	s.mu.Lock()
-	ids := s.requested
-	s.requested = make(map[fastpay.ID]struct{})
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	for id, since := range s.requested {
+		if waited := now.Sub(since); waited >= minVoteDelay && waited >= min(s.replica.QuorumTime(id), maxVoteDelay) {
+			ids = append(ids, id)
+			delete(s.requested, id)
+		}
+	}
+	if len(s.requested) > 0 {
+		time.AfterFunc(minVoteDelay, s.due.Notify)
+	}
+	return ids
+}
+
+// takeRequests adds the overdue payments to their chains.
+func (s *Sharer) takeRequests() {
+	ids := s.overdue()
 	s.replica.Read(func(b *fastpay.Board) {
-		for id := range ids {
+		for _, id := range ids {
 			tx, held := b.Tx(id)
-			if !held || !b.Proved(id) {
+			if !held || !b.Proved(id) || b.Shared(id) {
 				continue
 			}
 			if chain := s.chains[generationOf(tx)]; chain == nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -32,6 +33,11 @@ func WriteFrame(w io.Writer, payload []byte, limit int) error {
 // ReadFrame reads one frame of at most limit bytes. It calls reserve with the announced size first, but allocates
 // memory only as data arrives.
 func ReadFrame(r io.Reader, limit int, reserve func(size int) error) ([]byte, error) {
+	return readFrameInto(nil, r, limit, reserve)
+}
+
+// readFrameInto is like [ReadFrame], but reuses the memory of buffer.
+func readFrameInto(buffer []byte, r io.Reader, limit int, reserve func(size int) error) ([]byte, error) {
 	var header [HeaderSize]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return nil, err
@@ -43,14 +49,14 @@ func ReadFrame(r io.Reader, limit int, reserve func(size int) error) ([]byte, er
 	if err := reserve(int(n)); err != nil {
 		return nil, err
 	}
-	payload := make([]byte, 0, min(int(n), 4<<10))
+	payload := slices.Grow(buffer[:0], min(int(n), 4<<10))
 	for len(payload) < int(n) {
 		if len(payload) == cap(payload) {
 			grown := make([]byte, len(payload), min(int(n), 4*cap(payload)))
 			copy(grown, payload)
 			payload = grown
 		}
-		m, err := r.Read(payload[len(payload):cap(payload)])
+		m, err := r.Read(payload[len(payload):min(int(n), cap(payload))])
 		payload = payload[:len(payload)+m]
 		if err != nil && len(payload) < int(n) {
 			if err == io.EOF {
@@ -110,6 +116,7 @@ type FrameReader struct {
 	limit    int
 	scope    network.StreamScope
 	reserved int // bytes reserved for the largest frame so far
+	frame    []byte
 }
 
 // NewFrameReader returns a reader for frames of at most limit bytes.
@@ -117,9 +124,9 @@ func NewFrameReader(stream network.Stream, limit int) *FrameReader {
 	return &FrameReader{in: bufio.NewReader(stream), limit: limit, scope: stream.Scope()}
 }
 
-// Next blocks until it has read a frame.
-func (r *FrameReader) Next() ([]byte, error) {
-	return ReadFrame(r.in, r.limit, func(size int) error {
+// Next blocks until it has read a frame, which is valid until the next call.
+func (r *FrameReader) Next() (_ []byte, err error) {
+	r.frame, err = readFrameInto(r.frame, r.in, r.limit, func(size int) error {
 		if size <= r.reserved {
 			return nil
 		}
@@ -129,4 +136,5 @@ func (r *FrameReader) Next() ([]byte, error) {
 		r.reserved = size
 		return nil
 	})
+	return r.frame, err
 }

@@ -21,6 +21,9 @@ import (
 // settleInterval is how often the settler checks payments that are not submitted yet or were not executed in time.
 const settleInterval = time.Second
 
+// followPause is the time between two reads of the Board, so that one read covers all votes for a payment.
+const followPause = 20 * time.Millisecond
+
 // Settler settles the certified payments of one validator. Its exported methods are safe for concurrent use.
 type Settler struct {
 	cfg         Config
@@ -126,10 +129,12 @@ func (s *Settler) Run(ctx context.Context) error {
 	defer ticker.Stop()
 	for {
 		changed := s.cfg.Replica.Changed()
+		pause := min(followPause, s.strategy.gatherTime())
 		if s.settle(ctx, s.follow()) {
-			if err := wake.Sleep(ctx, s.strategy.gatherTime()); err != nil {
-				return err
-			}
+			pause = s.strategy.gatherTime()
+		}
+		if err := wake.Sleep(ctx, pause); err != nil {
+			return err
 		}
 		select {
 		case <-ctx.Done():
