@@ -51,10 +51,10 @@ func TestBudgets(t *testing.T) {
 		atOnce int
 		budget costs
 	}{
-		{netfile.PaymentLane, 1, costs{11_000, 840, 12_000, 8, 37, 25.9, 7.4}},
-		{netfile.PaymentLane, 64, costs{1_250, 235, 9_900, 0.35, 0.75, 6, 1.3}},
-		{netfile.VaultLane, 1, costs{12_500, 970, 12_000, 9, 37, 25.9, 6.7}},
-		{netfile.VaultLane, 64, costs{1_520, 235, 9_900, 0.38, 0.75, 6, 0.2}},
+		{netfile.PaymentLane, 1, costs{10_800, 790, 12_000, 8, 37, 25.9, 7.4}},
+		{netfile.PaymentLane, 64, costs{1_100, 200, 8_800, 0.32, 0.7, 6, 1.3}},
+		{netfile.VaultLane, 1, costs{12_200, 920, 12_000, 9, 37, 25.9, 6.7}},
+		{netfile.VaultLane, 64, costs{1_170, 200, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
 		t.Run(fmt.Sprintf("%s, %d at once", tc.lane, tc.atOnce), func(t *testing.T) {
 			runtime.GC()
