@@ -13,7 +13,7 @@ const (
 	floorShare            = 4
 	leastFloor, mostFloor = 50 * time.Millisecond, 5 * time.Second
 	// maxQuietRun limits the run between two blocks, because payments that never settle would fill the memory and expire.
-	maxQuietRun = 30 * time.Second
+	maxQuietRun = 20 * time.Second
 	// settleGrace is the time after a run that does not count against settlement, because the last payments must wait
 	// for the next block.
 	settleGrace = 2 * settleTime
