@@ -62,7 +62,7 @@ func (b *Board) reuseWalk(id ID, max int) []*Tx {
 		b.walks = laneWalks{make(map[*laneRecords]laneWalk), chain, end}
 	}
 	w, found := b.walks.byLane[rec.lane]
-	if !found || rec.tx.env.Seq < w.order[0].env.Seq {
+	if !found || rec.tx.env.Restart != w.order[0].env.Restart || rec.tx.env.Seq < w.order[0].env.Seq {
 		return nil
 	}
 	known, index := len(w.order), rec.tx.env.Seq-w.order[0].env.Seq

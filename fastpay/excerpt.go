@@ -199,11 +199,7 @@ func appendConcatenated(dst []byte, hashes []common.Hash) []byte {
 	return dst
 }
 
-func concatHashes(hashes []common.Hash) []byte {
-	return appendConcatenated(make([]byte, 0, 32*len(hashes)), hashes)
-}
-
-// splitHashes is the inverse of concatHashes. The length of s must be a multiple of 32.
+// splitHashes is the inverse of appendConcatenated. The length of s must be a multiple of 32.
 func splitHashes(s []byte) []common.Hash {
 	out := make([]common.Hash, len(s)/32)
 	for i := range out {

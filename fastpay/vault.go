@@ -89,7 +89,7 @@ func VaultVoter(key *ecdsa.PrivateKey) [32]byte {
 }
 
 // abiWords concatenates 32-byte words like Solidity's abi.encode.
-func abiWords(all ...common.Hash) []byte { return concatHashes(all) }
+func abiWords(all ...common.Hash) []byte { return appendConcatenated(nil, all) }
 
 func addressWord(a common.Address) common.Hash { return common.BytesToHash(a[:]) }
 
