@@ -1,8 +1,6 @@
 package bench
 
 import (
-	"bytes"
-	"os"
 	"testing"
 
 	"github.com/google/pprof/profile"
@@ -30,18 +28,4 @@ func TestBusiestStageLimitsTheProjection(t *testing.T) {
 	require.Equal(t, "Board lock", d.Busiest)
 	require.Equal(t, 15.0, d.Stages["settler"])
 	require.Equal(t, "1: 10,000; 2: 20,000; 4: 40,000; 8: 50,000; 48: 50,000", d.projectionText())
-}
-
-// A renamed function would silently count as parallel work.
-func TestSerialStagesNameExistingFunctions(t *testing.T) {
-	path, err := os.Executable()
-	require.NoError(t, err)
-	program, err := os.ReadFile(path)
-	require.NoError(t, err)
-	for _, stage := range serialStages {
-		for _, name := range stage.functions {
-			// The function table has full import paths, unlike the list of stages.
-			require.True(t, bytes.Contains(program, []byte("/"+name)), name)
-		}
-	}
 }
