@@ -235,7 +235,9 @@ func (v *Validator) followChain(ctx context.Context) error {
 		if err != nil || !ok {
 			return err
 		}
-		if err := v.election.follow(ctx, &u); err != nil {
+		if err := v.election.follow(ctx, &u); errors.Is(err, replica.ErrStoreFailed) {
+			v.halt.set(err) // it still settles payments
+		} else if err != nil {
 			return err
 		}
 		guard := guardRecord{Genesis: v.genesis, Number: u.Finalized.Number, Hash: u.Finalized.Hash, Parent: u.Finalized.Parent, Time: u.Finalized.Time}
@@ -250,7 +252,7 @@ func (v *Validator) followChain(ctx context.Context) error {
 		v.settler.FollowChain(ctx, &u)
 		return nil
 	})
-	if errors.Is(err, tempo.ErrFinalityViolated) {
+	if errors.Is(err, tempo.ErrFinalityViolated) || errors.Is(err, replica.ErrStoreFailed) {
 		v.halt.set(err)
 		<-ctx.Done()
 		return ctx.Err()
