@@ -2,20 +2,19 @@ package fastpay
 
 import (
 	"slices"
-	"sort"
 
 	"github.com/ethereum/go-ethereum/common"
 )
 
 // BoardLimits bounds the evidence on a Board that anybody can create for free. A promised or certified payment is never
-// evicted before it is final.
+// evicted before it is final or has expired.
 type BoardLimits struct {
 	// Open limits the payments that are neither certified nor promised by this peer. The oldest is evicted first.
 	Open int
 	// PerSlot limits such payments for one slot. More than one is an equivocation by the payer, and two suffice to
 	// prove it.
 	PerSlot int
-	// Settled limits the final payments that are kept to answer queries.
+	// Settled limits the final payments that are kept to answer queries. As many expired ones are kept, up to 4,096.
 	Settled int
 	// StrayVotes limits, for each validator, the votes for payments that have not arrived yet.
 	StrayVotes int
@@ -50,19 +49,23 @@ type Board struct {
 	strays   map[strayKey][]vote
 	strayLog map[signerKey]*strayLog
 
-	changes recordList // all records, by last change
-	version uint64
-	open    recordList // evictable, the oldest first
-	kept    recordList // promised or certified, and not final
-	settled recordList // final, the oldest first
+	changes  versionIndex          // all records, by last change
+	buckets  [Buckets]versionIndex // records that are not final, by arrival
+	version  uint64
+	open     recordList // evictable, the oldest first
+	kept     recordList // promised or certified, and not final
+	settled  recordList // final, the oldest first
+	retired  recordList // promised or certified, and expired; the oldest first
+	remnants RemnantStore
 
 	heads    map[signerKey]*Head
 	evidence map[common.Hash]*Evidence
-	payers   int               // proofs against payers
+	payers   []*Evidence       // proofs against payers, the oldest first
 	members  map[signerKey]int // proofs against each validator
 
 	evicted     []Gone      // since the last TakeGone
 	ownEvidence []*Evidence // since the last TakeProven
+	displaced   []*Evidence // since the last TakeDisplaced
 
 	chain   chainRecords
 	paths   pathCache
@@ -89,7 +92,8 @@ func NewBoard(rules *Rules, limits BoardLimits) *Board {
 		accounts: make(map[common.Address]*accountRecords),
 		strays:   make(map[strayKey][]vote),
 		strayLog: make(map[signerKey]*strayLog),
-		changes:  recordList{kind: byChange},
+		remnants: remnantMap{},
+		retired:  recordList{kind: byAge},
 		open:     recordList{kind: byAge},
 		kept:     recordList{kind: byAge},
 		settled:  recordList{kind: byAge},
@@ -123,26 +127,23 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	}
 	committee, _ := b.rules.Committee(tx.env.CommitteeID) // a verified payment has a known committee
 	lane := b.lane(tx)                                    // after makeRoom, which can drop the lane
-	rec := &record{tx: tx, committee: committee, lane: lane}
+	rec := &record{tx: tx, committee: committee, lane: lane, payer: b.account(tx.env.Sender), payee: b.account(tx.env.Recipient)}
 	b.records[tx.id] = rec
 	slot := lane.ensureSlot(tx.env.Seq)
-	others, used := slot.records, slot.use
+	used := slot.use
 	slot.records = append(slot.records, rec)
-	b.account(tx.env.Sender).sent.push(rec)
-	b.account(tx.env.Recipient).received.push(rec)
+	rec.payee.received.push(rec)
 	b.toggleDigest(rec)
 	b.open.push(rec)
 	b.markChanged(rec)
+	rec.arrival = rec.version
+	b.buckets[tx.lane[0]].push(rec.arrival, rec)
 	b.paths.arrived(tx.id)
 	if b.logging {
 		b.log = appendTx(b.log, tx)
 	}
 
-	for _, other := range others {
-		if e, err := NewPayerEvidence(other.tx, tx); err == nil {
-			b.addOwnEvidence(e)
-		}
-	}
+	b.convictPayer(rec)
 	if strays, ok := b.strays[strayKey{tx.env.CommitteeID, tx.id}]; ok {
 		delete(b.strays, strayKey{tx.env.CommitteeID, tx.id})
 		for _, v := range strays {
@@ -182,6 +183,8 @@ func (b *Board) ageList(rec *record) *recordList {
 	switch {
 	case rec.final:
 		return &b.settled
+	case rec.retired:
+		return &b.retired
 	case rec.protected():
 		return &b.kept
 	default:
@@ -203,17 +206,16 @@ func (b *Board) remove(rec *record) {
 	tx := rec.tx
 	b.evicted = append(b.evicted, b.evictionRecord(rec))
 	delete(b.records, tx.id)
-	payer, payee := b.accounts[tx.env.Sender], b.accounts[tx.env.Recipient]
-	payer.sent.remove(rec)
-	if rec.final {
-		payee.receivedFinal.remove(rec)
-	} else {
-		payee.received.remove(rec)
-		b.toggleDigest(rec)
-		b.removeExpiring(rec)
+	for _, x := range b.indexesOf(rec) {
+		x.remove(rec.version)
 	}
-	for account, recs := range map[common.Address]*accountRecords{tx.env.Sender: payer, tx.env.Recipient: payee} {
-		if recs.len() == 0 {
+	if rec.final {
+		rec.payee.receivedFinal.remove(rec)
+	} else {
+		b.unlistOpen(rec)
+	}
+	for account, recs := range map[common.Address]*accountRecords{tx.env.Sender: rec.payer, tx.env.Recipient: rec.payee} {
+		if recs.changes.len == 0 {
 			delete(b.accounts, account)
 		}
 	}
@@ -229,19 +231,28 @@ func (b *Board) remove(rec *record) {
 		}
 	}
 	lane.dropIfEmpty(tx.env.Seq)
-	b.changes.remove(rec)
 	b.ageList(rec).remove(rec)
 	b.forgetLane(lane)
 }
 
-// forgetLane drops a lane if it has no payments.
+// unlistOpen removes a record from the indexes of payments that are not final.
+func (b *Board) unlistOpen(rec *record) {
+	rec.payee.received.remove(rec)
+	b.buckets[rec.tx.lane[0]].remove(rec.arrival)
+	b.toggleDigest(rec)
+	b.removeExpiring(rec)
+}
+
+// forgetLane drops a lane if it has no payments, and no outcome that waits for finality.
 func (b *Board) forgetLane(lane *laneRecords) {
 	for _, slot := range lane.slots {
-		if len(slot.records) > 0 {
+		if len(slot.records) > 0 || slot.use != nil && slot.use.block.Number > b.chain.finalized.Number {
 			return
 		}
 	}
-	delete(b.lanes, lane.id)
+	if b.lanes[lane.id] == lane {
+		delete(b.lanes, lane.id)
+	}
 	delete(b.chain.toQuery, lane)
 }
 
@@ -257,20 +268,6 @@ func (b *Board) lane(tx *Tx) *laneRecords {
 		}
 	}
 	return lane
-}
-
-// markChanged gives a record the newest version.
-func (b *Board) markChanged(rec *record) {
-	b.version++
-	if rec.version != 0 {
-		if b.changes.last == rec {
-			rec.version = b.version
-			return
-		}
-		b.changes.remove(rec)
-	}
-	rec.version = b.version
-	b.changes.push(rec)
 }
 
 // Pin protects a payment that this peer has promised from eviction, and stores it if necessary.
@@ -330,31 +327,6 @@ func (b *Board) Rejects(id ID) map[int]Reject {
 // Version returns the number of the last change. It increases with every change.
 func (b *Board) Version() uint64 { return b.version }
 
-// Since returns up to max payments that changed after a version, the earliest change first, and the version up to which
-// the result is complete. Its cost is linear in the number of such changes.
-func (b *Board) Since(version uint64, max int) (ids []ID, upTo uint64) {
-	rec, n := b.changedAfter(version)
-	if n == 0 {
-		return nil, b.version
-	}
-	upTo, ids = version, make([]ID, 0, min(n, max))
-	for ; rec != nil; rec = rec.links[byChange].next {
-		if len(ids) == max {
-			return ids, upTo
-		}
-		ids, upTo = append(ids, rec.tx.id), rec.version
-	}
-	return ids, b.version
-}
-
-// changedAfter returns the first record that changed after a version, and the number of such records.
-func (b *Board) changedAfter(version uint64) (first *record, n int) {
-	for rec := b.changes.last; rec != nil && rec.version > version; rec = rec.links[byChange].prev {
-		first, n = rec, n+1
-	}
-	return first, n
-}
-
 // LaneFrom returns up to max payments of a lane from slot seq on, ordered by slot.
 func (b *Board) LaneFrom(laneID common.Hash, seq uint64, max int) []ID {
 	lane, ok := b.lanes[laneID]
@@ -374,40 +346,11 @@ func (b *Board) LaneFrom(laneID common.Hash, seq uint64, max int) []ID {
 	return ids
 }
 
-// Account returns up to max payments from or to an account, the latest change first. Its cost is linear in the
-// account's payments.
-func (b *Board) Account(account common.Address, max int) []ID {
-	a := b.accounts[account]
-	if a == nil {
-		return nil
-	}
-	recs := make([]*record, 0, a.len())
-	for _, list := range []*recordList{&a.sent, &a.received, &a.receivedFinal} {
-		list.each(func(rec *record) bool { recs = append(recs, rec); return true })
-	}
-	sort.Slice(recs, func(i, j int) bool { return recs[i].version > recs[j].version })
-	recs = recs[:min(len(recs), max)]
-	ids := make([]ID, len(recs))
-	for i, rec := range recs {
-		ids[i] = rec.tx.id
-	}
-	return ids
-}
-
-// Newest returns up to max payments, the latest change first.
-func (b *Board) Newest(max int) []ID {
-	var ids []ID
-	for rec := b.changes.last; rec != nil && len(ids) < max; rec = rec.links[byChange].prev {
-		ids = append(ids, rec.tx.id)
-	}
-	return ids
-}
-
 // Live calls visit for every payment whose slot no finalized block has used, until visit returns false. Promised and
 // certified payments come first, and each group starts with its oldest.
 func (b *Board) Live(visit func(Item) bool) {
 	more := true
-	for _, list := range []*recordList{&b.kept, &b.open} {
+	for _, list := range []*recordList{&b.kept, &b.retired, &b.open} {
 		list.each(func(rec *record) bool {
 			more = more && visit(Item{b, rec})
 			return more
@@ -440,20 +383,6 @@ func (b *Board) toggleProof(rec *record) {
 	for i, x := range rec.tx.id[16:] {
 		d[i] ^= x
 	}
-}
-
-// Bucket returns the sorted ids of the payments in a bucket that are not final. Its cost is linear in all payments that
-// are not final.
-func (b *Board) Bucket(bucket byte) []ID {
-	var ids []ID
-	b.Live(func(i Item) bool {
-		if i.rec.tx.lane[0] == bucket {
-			ids = append(ids, i.rec.tx.id)
-		}
-		return true
-	})
-	slices.SortFunc(ids, ID.Cmp)
-	return ids
 }
 
 // Full reports whether another final payment would evict one.

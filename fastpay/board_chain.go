@@ -54,6 +54,7 @@ type recentUse struct {
 
 // ApplyChain applies an update from the chain node. The finalized height never decreases.
 func (b *Board) ApplyChain(v ChainView) {
+	before := b.version
 	if v.Reverted > 0 {
 		b.revert(v.Reverted)
 	}
@@ -69,6 +70,7 @@ func (b *Board) ApplyChain(v ChainView) {
 		b.NoteOutcome(v.Outcomes[i])
 	}
 	b.finalize()
+	b.evictFinished(before)
 	b.queryExpired()
 }
 
@@ -94,6 +96,7 @@ func (b *Board) revert(number uint64) {
 		l.lane.countHoles()
 		b.markSlotChanged(l.lane, l.seq)
 		l.lane.dropIfEmpty(l.seq)
+		b.forgetLane(l.lane)
 	}
 	b.chain.recent = recent
 }
@@ -199,8 +202,7 @@ func (b *Board) markSlotChanged(lane *laneRecords, k uint64) {
 	}
 }
 
-// finalize marks the payments whose slots a finalized block has used, and evicts the oldest final payments beyond the
-// limit. It keeps each lane's last executed payment, because the next one depends on it.
+// finalize marks the payments whose slots a finalized block has used.
 func (b *Board) finalize() {
 	recent, n := b.chain.recent, 0
 	for n < len(recent) && recent[n].block <= b.chain.finalized.Number {
@@ -211,16 +213,6 @@ func (b *Board) finalize() {
 	}
 	b.chain.recent = append(recent[:0], recent[n:]...)
 	b.dropUnmatched(func(block uint64) bool { return block <= b.chain.finalized.Number })
-	for n := b.settled.len; n > b.limits.Settled; n-- {
-		rec := b.settled.first
-		if rec.tx.env.Seq+1 >= rec.lane.nonce {
-			b.settled.remove(rec)
-			b.settled.push(rec)
-			continue
-		}
-		b.remove(rec)
-		b.dropped.Settled++
-	}
 }
 
 // finalizeSlot marks the payments of a slot as final. It drops the outcome of the previous slot if that has no
@@ -243,11 +235,8 @@ func (b *Board) finalizeRecord(rec *record) {
 	if rec.final {
 		return
 	}
-	b.toggleDigest(rec)
-	b.removeExpiring(rec)
-	payee := b.accounts[rec.tx.env.Recipient]
-	payee.received.remove(rec)
-	payee.receivedFinal.push(rec)
+	b.unlistOpen(rec)
+	rec.payee.receivedFinal.push(rec)
 	b.protect(rec, func() { rec.final = true })
 	rec.deadline = nil
 	if rec.path != nil {
@@ -449,6 +438,9 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	}
 	if lowest != nil {
 		b.markSuccessorsChanged(lowest)
+	}
+	if lane.hasExpired {
+		b.retireExpired(lane)
 	}
 	return missing
 }

@@ -1,5 +1,7 @@
 package fastpay
 
+import "slices"
+
 // NeedsCredit reports whether a pending payment between ordinary accounts may need money that no block has delivered to
 // its payer. Anyone can submit such a payment too early, and it then reverts. A vault skips it instead, so there the
 // result is always false.
@@ -58,4 +60,19 @@ func (b *Board) holdingCovers(rec *record) bool {
 		}
 	}
 	return false
+}
+
+// Penniless reports whether a payer's balance in a snapshot is below the debit of a payment, and the payment depends on no
+// promised or certified payment that the snapshot's block has yet to execute. Anybody can sign such payments for free. Only
+// a change of the account, or a new vote or QC, can make one valid.
+func (b *Board) Penniless(tx *Tx, snap *Snapshot) bool {
+	account, known := snap.Account(tx.lane)
+	if debit := tx.Debit(); !known || !account.Balance.Lt(&debit) {
+		return false
+	}
+	pending := func(id ID) bool {
+		rec := b.records[id]
+		return rec != nil && rec.protected() && (!rec.final || rec.usedAfter(snap.block.Number))
+	}
+	return !pending(tx.env.Prev) && !slices.ContainsFunc(tx.env.Parents, pending)
 }

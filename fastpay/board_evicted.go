@@ -6,13 +6,15 @@ type Gone struct {
 	rec      *record
 	use      *slotUse // the slot's outcome in a finalized block, or nil
 	stage    Stage
-	evidence StageEvidence // set if use is
+	evidence StageEvidence // set if the payment is final or has expired
 }
 
 func (b *Board) evictionRecord(rec *record) Gone {
 	g := Gone{rec: rec}
 	if u := rec.use(); rec.final && u != nil {
 		g.use, g.stage, g.evidence = u, b.stageOf(rec.tx, u), b.evidenceOf(rec.tx, u)
+	} else if rec.retired {
+		g.stage, g.evidence = StageExpired, StageEvidence{Cause: CauseUnused}
 	}
 	return g
 }
@@ -36,11 +38,12 @@ func (b *Board) TakeRemoved() []ID {
 // Tx returns the payment.
 func (g *Gone) Tx() *Tx { return g.rec.tx }
 
-// Final reports whether a finalized block had used the payment's slot. Other evicted payments cost nothing to create,
-// so there can be any number of them.
+// Final reports whether a finalized block had used the payment's slot. Other evicted payments have expired, or cost nothing
+// to create.
 func (g *Gone) Final() bool { return g.use != nil }
 
-// Stage returns the stage of a final payment, and the chain facts behind it.
+// Stage returns the stage of a final payment, and the chain facts behind it. It returns EXPIRED for a promised or
+// certified payment that has expired, and otherwise "".
 func (g *Gone) Stage() (Stage, StageEvidence) { return g.stage, g.evidence }
 
 // Note returns the value that was attached with [Item.SetNote].

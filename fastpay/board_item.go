@@ -1,6 +1,10 @@
 package fastpay
 
-import "github.com/allegro-p2p/allegro/tempo/tx76"
+import (
+	"slices"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
 
 // Item gives access to a Board's record of one payment without copies or lookups. It is valid only while the caller has
 // exclusive access to the Board.
@@ -23,9 +27,10 @@ func (b *Board) Changes(version uint64, visit func(Item)) {
 
 // ChangesUntil is like [Board.Changes], but stops when visit returns false.
 func (b *Board) ChangesUntil(version uint64, visit func(Item) bool) {
-	rec, _ := b.changedAfter(version)
-	for rec != nil && visit(Item{b, rec}) {
-		rec = rec.links[byChange].next
+	for _, e := range b.changes.after(version) {
+		if e.rec != nil && !visit(Item{b, e.rec}) {
+			return
+		}
 	}
 }
 
@@ -88,3 +93,9 @@ func (i Item) Note() any { return i.rec.note }
 
 // SetNote attaches a value to the payment. The value is evicted with it.
 func (i Item) SetNote(note any) { i.rec.note = note }
+
+// DeferCertificates returns a function that builds the certificates of the payment's current votes, which is costly. The
+// function does not use the Board.
+func (i Item) DeferCertificates() func() []*Certificate {
+	return (&record{votes: slices.Clone(i.rec.votes)}).certificates
+}

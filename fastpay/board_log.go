@@ -127,7 +127,7 @@ type Dump struct {
 // NewDump starts a dump of the Board's current payments.
 func (b *Board) NewDump() *Dump {
 	d := &Dump{board: b, ids: make([]ID, 0, len(b.records)), ballots: make(map[ballot]struct{})}
-	b.changes.each(func(rec *record) bool { d.ids = append(d.ids, rec.tx.id); return true })
+	b.Changes(0, func(i Item) { d.ids = append(d.ids, i.ID()) })
 	return d
 }
 

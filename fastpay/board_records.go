@@ -12,6 +12,8 @@ type record struct {
 	tx        *Tx
 	committee *Committee
 	lane      *laneRecords
+	payer     *accountRecords
+	payee     *accountRecords
 	votes     []vote // ascending by signer
 	weight    uint64
 	rejects   map[int]Reject
@@ -22,6 +24,7 @@ type record struct {
 	pinned    bool // promised by this peer
 	queued    bool // submitted to this peer's chain node
 	final     bool // a finalized block has used its slot
+	retired   bool // it has expired and may be evicted
 	awaited   bool // a cached path state waits for its QC or promise
 	uncited   bool // neither it nor an earlier payment of its generation cites a credit; false if that is unknown
 	funded    bool // the payer's balance was shown to cover it although its closure has unresolved citations
@@ -31,6 +34,7 @@ type record struct {
 
 	note    any    // see Item.SetNote
 	version uint64 // of the last change
+	arrival uint64 // its first version
 	links   [linkKinds]link
 	path    *pathState // cached; nil until it was needed, and once final
 	citers  citers
@@ -74,9 +78,7 @@ func (r *record) findVote(signer int) (int, bool) {
 
 // The kinds of lists that a record is in. A record has one pair of links for each kind, so the lists allocate nothing.
 const (
-	byChange = iota // all payments, by their last change
-	byAge           // open, kept or settled ones, the oldest first
-	byPayer         // payments of one payer
+	byAge    = iota // open, kept, retired or settled ones, the oldest first
 	byPayee         // payments of one payee
 	byExpiry        // payments that are not final, by valid_before
 	linkKinds
@@ -131,7 +133,7 @@ func (l *recordList) each(visit func(*record) bool) {
 
 // accountRecords holds the payments of one account.
 type accountRecords struct {
-	sent recordList // byPayer
+	changes versionIndex // payments from and to the account
 	// Incoming payments move from received to receivedFinal when they become final. Both lists are byPayee.
 	received, receivedFinal recordList
 }
@@ -140,13 +142,11 @@ type accountRecords struct {
 func (b *Board) account(owner common.Address) *accountRecords {
 	a := b.accounts[owner]
 	if a == nil {
-		a = &accountRecords{sent: recordList{kind: byPayer}, received: recordList{kind: byPayee}, receivedFinal: recordList{kind: byPayee}}
+		a = &accountRecords{received: recordList{kind: byPayee}, receivedFinal: recordList{kind: byPayee}}
 		b.accounts[owner] = a
 	}
 	return a
 }
-
-func (a *accountRecords) len() int { return a.sent.len + a.received.len + a.receivedFinal.len }
 
 // laneRecords holds everything that is known about one lane.
 type laneRecords struct {
@@ -162,6 +162,7 @@ type laneRecords struct {
 	hasExpired bool   // a payment had expired unexecuted by readAt
 	carried    []carriedCitation
 	view       laneView
+	remnant    *Remnant // nil until it was needed
 
 	holding       *holding // nil until the node has reported it
 	holdingWanted bool     // a closure needs a newer one

@@ -97,21 +97,28 @@ func checkBoard(t testing.TB, b *Board) {
 		return n
 	}
 	var version uint64
-	equal(t, "payments in the log of changes", listed("changed", &b.changes, func(rec *record) bool {
-		later := rec.version > version
-		version = rec.version
-		return later
-	}), len(b.records))
+	for at, i := range b.ChangesOf(nil, 0) {
+		if at <= version || at != i.Version() || b.records[i.ID()] != i.rec {
+			t.Errorf("payment %s is misplaced in the log of changes", short(i.ID()))
+		}
+		version = at
+	}
+	equal(t, "payments in the log of changes", len(b.Newest(b.Len()+1)), len(b.records))
 	ages := listed("open", &b.open, func(rec *record) bool { return !rec.protected() && !rec.final }) +
 		listed("kept", &b.kept, func(rec *record) bool { return rec.protected() && !rec.final }) +
+		listed("retired", &b.retired, func(rec *record) bool { return rec.retired && !rec.final }) +
 		listed("settled", &b.settled, func(rec *record) bool { return rec.final })
 	equal(t, "payments by age", ages, len(b.records))
 	sent, received := 0, 0
 	for account, a := range b.accounts {
-		sent += listed("sent", &a.sent, func(rec *record) bool { return rec.tx.Sender() == account })
+		for _, id := range b.Account(account, b.Len()+1) {
+			if b.records[id].tx.Sender() == account {
+				sent++
+			}
+		}
 		received += listed("received", &a.received, func(rec *record) bool { return rec.tx.Recipient() == account && !rec.final })
 		received += listed("past", &a.receivedFinal, func(rec *record) bool { return rec.tx.Recipient() == account && rec.final })
-		if a.len() == 0 {
+		if a.changes.len == 0 {
 			t.Error("an account without payments is listed")
 		}
 	}
@@ -429,7 +436,7 @@ func TestValidatorConvictionsAreNotCrowdedOut(t *testing.T) {
 	payers, members := convicted()
 	equal(t, "payers", payers, 2)
 	equal(t, "members", members, [4]int{2})
-	equal(t, "proven", len(board.TakeProven()), 4)
+	equal(t, "proven", len(board.TakeProven())-len(board.TakeDisplaced()), 4)
 
 	// Once from votes on this Board, and once from another peer's proof.
 	a, b := n.pay(t, 5, 8, 1), n.pay(t, 5, 9, 1)
@@ -443,7 +450,7 @@ func TestValidatorConvictionsAreNotCrowdedOut(t *testing.T) {
 	_, members = convicted()
 	equal(t, "members", members, [4]int{2, 1, 1})
 
-	more, err := NewPayerEvidence(a, b)
+	more, err := NewPayerEvidence(n.pay(t, 6, 8, 1), n.pay(t, 6, 9, 1))
 	noError(t, err)
 	wantErr(t, "another payer", board.AddEvidence(more), ErrBusy)
 }
@@ -556,18 +563,16 @@ func TestPromisedAndCertifiedPaymentsAreNeverEvicted(t *testing.T) {
 	equal(t, "payments", board.Len(), 6)
 	equal(t, "dropped", board.Dropped().Payments, 18)
 
-	// Executed payments stay until they are final. Then the limit applies, except to a lane's last executed payment, on
-	// which the next one depends.
+	// Executed payments stay until they are final. The limit applies from the next update on.
 	m := newModel(n, 1_100, 10, 10, 10, 10)
 	noError(t, m.mine(5, includes(promised), includes(certified), includes(ancestor), includes(descendant)))
 	board.ApplyChain(ChainView{Latest: m.head(), Outcomes: m.states[1].outcomes})
 	equal(t, "payments before finality", board.Len(), 6)
 	board.ApplyChain(ChainView{Latest: m.head(), Finalized: m.head()})
-	equal(t, "payments after finality", board.Len(), 5)
-	if _, ok := board.Tx(ancestor.ID()); ok {
-		t.Error("a final payment below the lane's last one is kept beyond the limit")
-	}
-	equal(t, "settled ones dropped", board.Dropped().Settled, 1)
+	equal(t, "payments at finality", board.Len(), 6)
+	board.ApplyChain(ChainView{Latest: m.head(), Finalized: m.head()})
+	equal(t, "payments after finality", board.Len(), 2)
+	equal(t, "settled ones dropped", board.Dropped().Settled, 4)
 	checkBoard(t, board)
 }
 

@@ -131,6 +131,9 @@ func (b *Board) addVote(rec *record, v vote) {
 		rec.weight += rec.committee.Weight(int(v.signer))
 	}
 	b.markChanged(rec)
+	if len(rec.votes) == 1 {
+		b.convictPayer(rec) // there may have been no room without a vote
+	}
 	if batch, ok := v.from.(*Batch); ok {
 		for _, other := range rec.lane.at(rec.tx.env.Seq) {
 			if other == rec {
@@ -279,13 +282,60 @@ func (b *Board) AddEvidence(e *Evidence) error {
 		}
 		b.members[offender]++
 	} else {
-		if b.payers >= b.limits.PayerEvidence {
+		if !b.makeRoomForPayer(e) {
 			return ErrBusy
 		}
-		b.payers++
+		b.payers = append(b.payers, e)
 	}
 	b.evidence[key] = e
 	return nil
+}
+
+// maxProofsPerPayer is one payer's share of the proofs.
+const maxProofsPerPayer = 16
+
+// makeRoomForPayer reports whether a proof against a payer can be stored. One that involves a promised or voted payment
+// displaces the oldest, so that accounts without money cannot suppress it.
+func (b *Board) makeRoomForPayer(e *Evidence) bool {
+	one, other := e.Payments()
+	funded := func(tx *Tx) bool {
+		rec := b.records[tx.id]
+		return rec != nil && (rec.protected() || len(rec.votes) > 0)
+	}
+	full := len(b.payers) >= b.limits.PayerEvidence
+	if full && (len(b.payers) == 0 || !funded(one) && !funded(other)) {
+		return false
+	}
+	own := 0
+	for _, held := range b.payers {
+		if tx, _ := held.Payments(); tx.Sender() == one.Sender() {
+			own++
+		}
+	}
+	if full && own < maxProofsPerPayer {
+		delete(b.evidence, b.payers[0].Key())
+		b.displaced, b.payers = append(b.displaced, b.payers[0]), b.payers[1:]
+	}
+	return own < maxProofsPerPayer
+}
+
+// convictPayer stores the proofs that a payment conflicts with others of its slot.
+func (b *Board) convictPayer(rec *record) {
+	for _, other := range rec.lane.at(rec.tx.env.Seq) {
+		if other == rec {
+			continue
+		}
+		if e, err := NewPayerEvidence(other.tx, rec.tx); err == nil {
+			b.addOwnEvidence(e)
+		}
+	}
+}
+
+// TakeDisplaced returns the proofs that the Board has dropped since the last call.
+func (b *Board) TakeDisplaced() []*Evidence {
+	out := b.displaced
+	b.displaced = nil
+	return out
 }
 
 // Evidence returns all proofs of equivocation, ordered by key.

@@ -96,7 +96,7 @@ func (l *Ledger) Forget(laneID common.Hash, finalizedNonce uint64) int {
 func (l *Ledger) Lanes() []common.Hash {
 	var ids []common.Hash
 	seen := make(map[common.Hash]bool)
-	for _, list := range []*recordList{&l.board.kept, &l.board.settled} {
+	for _, list := range []*recordList{&l.board.kept, &l.board.retired, &l.board.settled} {
 		list.each(func(rec *record) bool {
 			if rec.promise != nil && rec.committee == l.committee && !seen[rec.tx.lane] {
 				seen[rec.tx.lane] = true
@@ -140,6 +140,11 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	if err := l.checkSlot(tx, lane); err != nil {
 		return nil, err
 	}
+	if r, err := l.board.remnant(lane); err != nil {
+		return nil, err
+	} else if r.bars(l.committee, tx.env.Seq, tx.env.Restart) {
+		return nil, refuse(Equivocation, "seq %d was promised to a payment that has expired: restart must be at least %d", tx.env.Seq, r.Until)
+	}
 	below, err := e.checkPrefix(tx, lane, account)
 	if err != nil {
 		return nil, err
@@ -149,6 +154,11 @@ func (l *Ledger) Decide(tx *Tx, snap *Snapshot, now uint64) (*Promise, error) {
 	}
 	if account.Exiting {
 		return nil, errExiting
+	}
+	if l.board.Penniless(tx, snap) {
+		if _, err := e.checkFunds(tx, lane, below, account); err != nil {
+			return nil, err // without reading its policy
+		}
 	}
 	// This comes last so that a payment which the rules above refuse causes no calls to the chain node.
 	if err := e.collectNeeds(tx); err != nil {

@@ -95,6 +95,9 @@ func (b *Board) noteProtected(rec *record) {
 		}
 	}
 	rec.lane.view.note(rec)
+	if rec.lane.expired(rec.tx) {
+		b.retireExpired(rec.lane)
+	}
 }
 
 // citers lists the payments that were the first on their branch to cite a credit.

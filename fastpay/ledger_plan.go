@@ -138,6 +138,13 @@ func (e *evaluation) shortfall(f *Funds, amount *uint256.Int) error {
 func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Plan, *record, error) {
 	now := e.snap.block.Time
 	plan := Plan{Seq: account.Nonce, Prev: account.Tip}
+	remnant, err := l.board.remnant(lane)
+	if err != nil {
+		return plan, nil, err
+	}
+	if remnant.Nonce == account.Nonce {
+		plan.Restart = remnant.Generation
+	}
 	if g, known := l.board.generationOf(account.Tip, lane.id, account.Nonce-1); known {
 		plan.Restart = g
 	}
@@ -151,6 +158,9 @@ func (l *Ledger) nextSlot(e *evaluation, lane *laneRecords, account Account) (Pl
 	}
 	g := view.newest(l.committee)
 	if g == nil || g.restart < plan.Restart {
+		if remnant.bars(l.committee, plan.Seq, plan.Restart) {
+			plan.Prev, plan.Restart = lane.lane.Restart(plan.Seq, now), now
+		}
 		return plan, nil, nil
 	}
 	plan.Restart = g.restart

@@ -28,7 +28,7 @@ const MaxSnapshot = 65_536
 // safe for concurrent use.
 type Snapshot struct {
 	id       uint64 // unique within the process
-	filled   uint64 // counts calls of SetAccount and SetPolicy
+	filled   uint64 // increases whenever state is added
 	block    Block
 	accounts map[common.Hash]ownedAccount // by lane id
 	tokens   map[chainAsset]struct{}      // of those lanes
@@ -90,6 +90,22 @@ func (s *Snapshot) SetPolicy(t Transfer, refusal error) {
 	s.filled++
 }
 
+// Merge adds the state in a snapshot of the same block. It ignores a snapshot of any other block.
+func (s *Snapshot) Merge(other *Snapshot) {
+	if other.block != s.block {
+		return
+	}
+	if len(s.accounts)+len(other.accounts) > MaxSnapshot {
+		clear(s.accounts)
+	}
+	maps.Copy(s.accounts, other.accounts)
+	maps.Copy(s.tokens, other.tokens)
+	s.filled++
+	for t, refusal := range other.policies {
+		s.SetPolicy(t, refusal)
+	}
+}
+
 // Advance returns a snapshot of a later block. It keeps the lanes of all accounts except those in touched, which logs
 // of the intervening blocks name, and keeps the policies unless policiesChanged is set. It moves the state out of s, so
 // its cost is linear in touched, and s must be filled in again if it is still used.
@@ -113,6 +129,9 @@ func (s *Snapshot) Advance(block Block, touched []common.Address, policiesChange
 func (s *Snapshot) Follow(rules *Rules, block Block, step tx76.Progress) *Snapshot {
 	if step.Followed != nil {
 		maps.DeleteFunc(s.accounts, func(_ common.Hash, a ownedAccount) bool { return !step.Followed.Has(a.owner) })
+	}
+	if len(s.accounts) == 0 {
+		step.Touched, step.Balances, step.Outcomes = nil, nil, nil // only policies are left to update
 	}
 	updated := make(map[common.Address]struct{}, len(step.Touched))
 	for i := range step.Balances {

@@ -67,13 +67,8 @@ func TestEvictedPaymentsAreStillShown(t *testing.T) {
 		r.pay(txs...)
 		r.certify(txs...)
 		r.block(2, 1, txs...)
-		require.NoError(t, r.board.Update(func(b *fastpay.Board) {
-			for _, tx := range txs { // so that they are no longer the last of their lanes
-				b.NoteNonce(tx.Lane(), 2, fastpay.Block{Number: 2, Time: 2})
-			}
-		}))
-		synctest.Wait()
 		r.block(3, 2)
+		r.block(4, 3)
 		held := 0
 		r.board.Read(func(b *fastpay.Board) { held = b.Len() })
 		require.Less(t, held, 4)

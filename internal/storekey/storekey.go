@@ -15,6 +15,7 @@ const (
 	PeerHistory      = 'P' // position → entry of a wallet's history
 	PeerHistoryIndex = 'I' // tx id → position in that history
 	PeerOutcome      = 'N' // account ‖ nonce key → transaction that used the lane's last slot
+	PeerRemnant      = 'Z' // lane id → remnant of its evicted payments
 	PeerSuccession   = 'S' // epoch → succession
 	PeerPayment1     = 'p' // tx id → payment and votes of store format 1
 	PeerPaid1        = 'j' // tx id → own payment of store format 1

@@ -166,21 +166,37 @@ func (r *Replica) fetchHistory(ctx context.Context, network Network, peer p2p.Pe
 	return nil
 }
 
-// runRepair periodically compares digests with the connected peers in turn.
-func (r *Replica) runRepair(ctx context.Context, network Network) error {
-	for turn := 0; ; turn++ {
-		wait := repairInterval + time.Duration(r.cfg.Jitter()*float64(repairInterval)/5)
+// strangerRounds is the number of intervals between comparisons with other peers while a validator is connected.
+const strangerRounds = 6
+
+// runRepair periodically compares digests with a peer of one kind, taking those peers in turn. Validators have their own
+// loop, so that neither many wallets nor a slow stranger can delay the comparisons that matter.
+func (r *Replica) runRepair(ctx context.Context, network Network, validators bool) error {
+	for round, turn := 1, 0; ; round++ {
+		wait := repairInterval + time.Duration(r.jitter()*float64(repairInterval)/5)
 		if err := wake.Sleep(ctx, wait); err != nil {
 			return err
 		}
 		peers := Greeted(network)
+		if !validators && len(peers) > 0 && peers[0].Member != nil && round%strangerRounds != 0 {
+			continue
+		}
+		peers = slices.DeleteFunc(peers, func(p p2p.PeerInfo) bool { return (p.Member != nil) != validators })
 		if len(peers) == 0 || len(r.watched()) > 0 {
 			continue // a wallet receives its updates by subscription
 		}
 		if err := r.repair(ctx, network, peers[turn%len(peers)]); err != nil && ctx.Err() == nil {
 			logger.Debugw("repair", "error", err)
 		}
+		turn++
 	}
+}
+
+// jitter calls Config.Jitter, which need not be safe for concurrent use.
+func (r *Replica) jitter() float64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.cfg.Jitter()
 }
 
 // repair fetches missing data from the buckets whose digests differ from a peer's.
@@ -195,7 +211,7 @@ func (r *Replica) repair(ctx context.Context, network Network, peer p2p.PeerInfo
 	own := r.board.Digests()
 	r.mu.Unlock()
 	var differ []uint8
-	first := int(r.cfg.Jitter() * fastpay.Buckets)
+	first := int(r.jitter() * fastpay.Buckets)
 	for n := range resp.Digests {
 		i := (first + n) % fastpay.Buckets
 		if theirs := resp.Digests[i]; theirs == own[i] || theirs == (common.Hash{}) {

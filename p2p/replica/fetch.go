@@ -67,7 +67,8 @@ func (r *Replica) Run(ctx context.Context, network Node) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return r.runJoined(ctx, network) })
 	g.Go(func() error { return r.runMissing(ctx, network) })
-	g.Go(func() error { return r.runRepair(ctx, network) })
+	g.Go(func() error { return r.runRepair(ctx, network, true) })
+	g.Go(func() error { return r.runRepair(ctx, network, false) })
 	g.Go(func() error { return r.runSaver(ctx) })
 	g.Go(func() error { return r.runCompletions(ctx, network) })
 	if r.chain != nil {
@@ -166,6 +167,9 @@ func (r *Replica) fetch(ctx context.Context, network Network, peer p2p.PeerInfo,
 
 // addItem adds a payment with its votes, and reports whether anything was new.
 func addItem(b *fastpay.Board, peer p2p.PeerInfo, item p2p.SyncItem) bool {
+	if b.Forgotten(item.Tx) {
+		return false
+	}
 	fresh := false
 	committee, ok := b.Rules().Committee(item.Tx.CommitteeID())
 	if ok {

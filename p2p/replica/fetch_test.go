@@ -489,3 +489,18 @@ func TestRepairReachesEveryBucket(t *testing.T) {
 		stop()
 	})
 }
+
+// Wallets that never answer do not delay the comparison with a validator.
+func TestRepairVisitsValidatorsAmongManyWallets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		n.join("member", w.key(0), serve(w.replica(nil)))
+		for i := range 5_000 {
+			n.join(p2p.PeerID(fmt.Sprint("wallet", i)), nil, silent)
+		}
+		stop := running(t, w.replica(nil), n)
+		time.Sleep(61 * time.Second)
+		stop()
+		require.GreaterOrEqual(t, len(n.requests("member")), 10)
+	})
+}

@@ -307,11 +307,12 @@ func (p *history) put(w *Write, position uint64, e *historyEntry) error {
 	return errors.Join(w.Set(historyKey(position), value), w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position)))
 }
 
-// saveEvicted adds evicted payments to w. Final payments are stored permanently with their evidence. The others are
-// deleted, because they had no quorum and anyone can create them for free.
+// saveEvicted adds evicted payments to w. Final and expired payments are stored permanently with their evidence. The
+// others are deleted, because they had no quorum and anyone can create them for free.
 func (p *history) saveEvicted(w *Write, left []eviction) error {
 	for _, l := range left {
-		if !l.Final() {
+		stage, evidence := l.Stage()
+		if stage == "" {
 			if err := errors.Join(w.Delete(historyKey(l.position)), w.Delete(positionKey(l.Tx().ID()))); err != nil {
 				return err
 			}
@@ -326,7 +327,6 @@ func (p *history) saveEvicted(w *Write, left []eviction) error {
 				return fmt.Errorf("store is damaged: payment %s has no history entry", l.Tx().ID())
 			}
 		}
-		stage, evidence := l.Stage()
 		l.entry.Evicted = &evictedEvidence{l.AppendLog(nil), string(stage), string(evidence.Cause), evidence.Parent}
 		if err := p.put(w, l.position, l.entry); err != nil {
 			return err
@@ -363,9 +363,10 @@ func (e *historyEntry) record(r *Replica) (Record, bool) {
 		return rec, false
 	}
 	rec.Stage = fastpay.Stage(e.Evicted.Stage)
-	if rec.Evidence != nil {
-		rec.Evidence.Cause, rec.Evidence.Parent = fastpay.Cause(e.Evicted.Cause), e.Evicted.Parent
+	if rec.Evidence == nil { // it has expired, which the log does not record
+		rec.Evidence, rec.Final, rec.Unread, rec.Deadline, rec.DeadlineComplete = new(fastpay.StageEvidence), true, false, 0, false
 	}
+	rec.Evidence.Cause, rec.Evidence.Parent = fastpay.Cause(e.Evicted.Cause), e.Evicted.Parent
 	t := &stepLog{stage: rec.Stage}
 	e.replay(r, t)
 	rec.Timeline = r.timeline(t)

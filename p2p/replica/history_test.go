@@ -224,7 +224,9 @@ func TestWalletKeepsEvictedPayments(t *testing.T) {
 		check()
 
 		for payer := 10; payer < 14; payer++ {
-			add(t, a.Replica, a.made(payer, 0))
+			tx := a.made(payer, 0)
+			add(t, a.Replica, tx)
+			require.NoError(t, a.GossipBatch("", a.w.batch(0, tx.ID())))
 		}
 		require.Len(t, a.all(replica.Filter{}), 11)
 		a.restart(false)
@@ -246,6 +248,7 @@ func TestPaymentsWithoutTimesAreWhereTheyWereMade(t *testing.T) {
 			txs = append(txs, a.made(1, seq))
 		}
 		add(t, a.Replica, txs[2], txs[0], txs[1])
+		require.NoError(t, a.GossipBatch("", w.batch(0, txs[0].ID(), txs[1].ID(), txs[2].ID(), txs[3].ID())))
 		a.restart(false)
 		newest := a.pay(2, 0)
 		want := []fastpay.ID{newest.ID(), txs[2].ID(), txs[1].ID(), txs[0].ID()}
@@ -371,5 +374,18 @@ func TestReturningPeerIsBehind(t *testing.T) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		require.False(t, r.Behind(), "and does not answer")
+	})
+}
+
+func TestWalletListsAStrangersPaymentOnceItHasAVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		shop := newWallet(w, fastpay.DefaultBoardLimits())
+		paid, unfunded := shop.pay(0, 0), shop.made(1, 0)
+		add(t, shop.Replica, unfunded)
+		require.Equal(t, []fastpay.ID{paid.ID()}, idsOfRecords(shop.all(replica.Filter{})))
+		require.NoError(t, shop.Update(func(b *fastpay.Board) { require.NoError(t, b.AddCertificate(w.qc(unfunded).Certificates()[0])) }))
+		require.Len(t, shop.all(replica.Filter{}), 2)
+		require.NoError(t, shop.store.Close())
 	})
 }

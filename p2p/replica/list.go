@@ -45,7 +45,8 @@ func (f *Filter) matches(stage fastpay.Stage, payer, payee common.Address) bool 
 }
 
 // Records returns a page of payments. A wallet lists the whole history of its accounts, ordered by when it first saw
-// each payment. Other peers list their Board, latest change first. An error comes from the store.
+// each payment. Unless the filter names a stage, it omits incoming payments that have no vote and are not executed.
+// Other peers list their Board, latest change first. An error comes from the store.
 func (r *Replica) Records(f Filter) (Page, error) {
 	if r.history == nil {
 		return r.boardPage(f), nil
@@ -74,7 +75,7 @@ func (r *Replica) Records(f Filter) (Page, error) {
 			return false, err
 		}
 		rec, ok := r.historyRecord(&f, e)
-		if !ok {
+		if !ok || f.Stage == "" && r.unsolicited(&rec) {
 			return true, nil
 		}
 		if page.full(&f, last) {
@@ -84,6 +85,17 @@ func (r *Replica) Records(f Filter) (Page, error) {
 		return true, nil
 	})
 	return page, err
+}
+
+// unsolicited reports whether a stranger's payment has neither a vote nor a transfer. Anybody can create those for free.
+func (r *Replica) unsolicited(rec *Record) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, own := r.history.accounts[rec.Tx.Sender()]
+	if i, held := r.board.Item(rec.Tx.ID()); held && i.Promised() {
+		return false
+	}
+	return !own && len(rec.Certificates) == 0 && !rec.Stage.Executed()
 }
 
 // historyRecord returns the record of a history entry if the filter matches it.

@@ -64,6 +64,7 @@ func (p *pages) add(w *Write, log []byte) error {
 func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 	into := &fastpay.Restored{}
 	format, err := p.store.Get([]byte{storekey.PeerFormat})
+	b.KeepRemnants(&remnants{store: p.store, exist: len(format) == 1 && format[0] == remnantFormat})
 	switch {
 	case err != nil:
 		return nil, err
@@ -74,7 +75,7 @@ func (p *pages) open(b *fastpay.Board) (*fastpay.Restored, error) {
 		}); err == nil {
 			err = p.upgrade(b, into)
 		}
-	case len(format) == 1 && (format[0] == 2 || format[0] == 3): // they differ only in the orders of a wallet
+	case len(format) == 1 && format[0] >= 2 && format[0] <= remnantFormat: // their pages are the same
 		err = p.load(b, into)
 	default:
 		return nil, fmt.Errorf("the store has format %x, which this version does not support: use the version that wrote it, or a later one", format)

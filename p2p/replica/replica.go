@@ -116,6 +116,7 @@ type Replica struct {
 	unsaved      wake.Signal // the Board has changes that are in no page
 	cursors      cursors
 	incomplete   chan fastpay.ID // payments with missing dependencies
+	audits       chan audit
 }
 
 // New returns a Replica with the contents of its store.
@@ -139,6 +140,7 @@ func New(cfg Config) (*Replica, error) {
 		urgent:       wake.NewSignal(),
 		unsaved:      wake.NewSignal(),
 		incomplete:   make(chan fastpay.ID, maxIncomplete),
+		audits:       make(chan audit, maxAudits),
 	}
 	if cfg.Chain != nil {
 		r.chain = newChainReader(cfg.Chain, cfg.Rules)
@@ -262,6 +264,7 @@ func (r *Replica) commit(before uint64) error {
 // persist schedules a save and writes new proofs, without waiting for the disk. The next Commit makes them durable. The
 // caller holds mu.
 func (r *Replica) persist(proven []*fastpay.Evidence) error {
+	displaced := r.board.TakeDisplaced()
 	if r.cfg.Store == nil {
 		return nil
 	}
@@ -277,6 +280,9 @@ func (r *Replica) persist(proven []*fastpay.Evidence) error {
 	}
 	w := r.cfg.Store.NewWrite()
 	var errs []error
+	for _, e := range displaced {
+		errs = append(errs, w.Delete(append([]byte{storekey.PeerEvidence}, e.Key().Bytes()...)))
+	}
 	for _, e := range proven {
 		key := e.Key()
 		errs = append(errs, w.Set(append([]byte{storekey.PeerEvidence}, key[:]...), e.Encode()))
@@ -390,7 +396,11 @@ func (r *Replica) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
 
 // GossipPayments implements [p2p.PaymentsSink]. A payment that first arrived on a stream is still forwarded once,
 // because other peers may not have it. Expired payments are ignored; they remain available by sync.
-func (r *Replica) GossipPayments(_ p2p.PeerID, payments []fastpay.Payment) []error {
+func (r *Replica) GossipPayments(from p2p.PeerID, payments []fastpay.Payment) []error {
+	select {
+	case r.audits <- audit{from, time.Now(), slices.Clone(payments)}:
+	default:
+	}
 	errs := make([]error, len(payments))
 	err := r.Update(func(b *fastpay.Board) {
 		now := b.Finalized().Time

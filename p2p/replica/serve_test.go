@@ -166,9 +166,8 @@ func TestAccountAndBucketArePaged(t *testing.T) {
 	for b := range 256 {
 		require.Equal(t, buckets[byte(b)], count(p2p.SyncRequest{Kind: p2p.SyncBucket, Bucket: byte(b), Limit: 1}), "bucket %d", b)
 	}
-	beyond := syncOf(t, r, p2p.SyncRequest{Kind: p2p.SyncAccount, Account: payee, Limit: 3, Cursor: []byte{0xff, 0, 0, 0, 0, 0, 0, 0}})
-	require.Empty(t, beyond.Items)
-	require.False(t, beyond.More)
+	unknown := syncOf(t, r, p2p.SyncRequest{Kind: p2p.SyncAccount, Account: payee, Limit: 3, Cursor: []byte{0xff, 0, 0, 0, 0, 0, 0, 0}})
+	require.Equal(t, txs[9].ID(), unknown.Items[0].Tx.ID(), "an unknown cursor starts from the beginning")
 }
 
 // Items that do not fit go onto the next page, and none is lost.

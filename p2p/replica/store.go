@@ -107,7 +107,7 @@ func (s *Store) open(dir string, fs vfs.FS) (err error) {
 func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 	older := false
 	db, err := pebble.Open(dir, &pebble.Options{
-		FS:     &logFS{fs, s},
+		FS:     &logFS{patientFS{fs}, s},
 		Logger: fatalLogger{s},
 		EventListener: &pebble.EventListener{
 			BackgroundError: s.onBackgroundError,

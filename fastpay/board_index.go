@@ -1,0 +1,174 @@
+package fastpay
+
+import (
+	"container/heap"
+	"iter"
+	"slices"
+	"sort"
+
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// versionIndex orders records by a version of the Board. Unlike a linked list it can start at any version, so the cost of a
+// page does not depend on its position.
+type versionIndex struct {
+	entries []indexEntry // ascending
+	len     int          // entries that have a record
+}
+
+type indexEntry struct {
+	version uint64
+	rec     *record // nil once it has been removed
+}
+
+// push adds a record at a version above all others.
+func (x *versionIndex) push(version uint64, rec *record) {
+	x.entries = append(x.entries, indexEntry{version, rec})
+	x.len++
+}
+
+// remove removes the record at a version.
+func (x *versionIndex) remove(version uint64) {
+	x.after(version - 1)[0].rec = nil
+	if x.len--; len(x.entries) <= 2*x.len {
+		return
+	}
+	x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return e.rec == nil })
+	if cap(x.entries) > 8*(x.len+1) {
+		x.entries = append([]indexEntry(nil), x.entries...)
+	}
+}
+
+// after returns the entries above a version, including removed ones.
+func (x *versionIndex) after(version uint64) []indexEntry {
+	return x.entries[sort.Search(len(x.entries), func(i int) bool { return x.entries[i].version > version }):]
+}
+
+// newest returns up to max payments at or below a version, the highest first.
+func (x *versionIndex) newest(version uint64, max int) (ids []ID) {
+	for i := len(x.entries) - len(x.after(version)) - 1; i >= 0 && len(ids) < max; i-- {
+		if rec := x.entries[i].rec; rec != nil {
+			ids = append(ids, rec.tx.id)
+		}
+	}
+	return ids
+}
+
+// indexTails is a heap of non-empty parts of indexes, ordered by their first versions. It only shrinks.
+type indexTails [][]indexEntry
+
+func (t indexTails) Len() int           { return len(t) }
+func (t indexTails) Less(i, j int) bool { return t[i][0].version < t[j][0].version }
+func (t indexTails) Swap(i, j int)      { t[i], t[j] = t[j], t[i] }
+func (t *indexTails) Push(x any)        { *t = append(*t, x.([]indexEntry)) }
+func (t *indexTails) Pop() any          { *t = (*t)[:len(*t)-1]; return nil }
+
+// merged yields the payments of several indexes above a version, each once and in ascending order, with their versions.
+func (b *Board) merged(indexes map[*versionIndex]bool, after uint64) iter.Seq2[uint64, Item] {
+	return func(yield func(uint64, Item) bool) {
+		var tails indexTails
+		for x := range indexes {
+			if tail := x.after(after); len(tail) > 0 {
+				tails = append(tails, tail)
+			}
+		}
+		heap.Init(&tails)
+		for last := after; len(tails) > 0; {
+			e := tails[0][0]
+			if e.rec != nil && e.version != last && !yield(e.version, Item{b, e.rec}) {
+				return
+			}
+			if last, tails[0] = e.version, tails[0][1:]; len(tails[0]) == 0 {
+				heap.Pop(&tails)
+			} else {
+				heap.Fix(&tails, 0)
+			}
+		}
+	}
+}
+
+// ChangesOf yields the payments from and to some accounts that changed after a version, the earliest change first, with
+// their versions. Without accounts it yields those of all. The caller must not change the Board meanwhile.
+func (b *Board) ChangesOf(accounts []common.Address, after uint64) iter.Seq2[uint64, Item] {
+	indexes := make(map[*versionIndex]bool)
+	if len(accounts) == 0 {
+		indexes[&b.changes] = true
+	}
+	for _, account := range accounts {
+		if a := b.accounts[account]; a != nil {
+			indexes[&a.changes] = true
+		}
+	}
+	return b.merged(indexes, after)
+}
+
+// OpenIn is like [Board.ChangesOf] for the payments of some buckets that are not final. It uses the versions at which they
+// arrived.
+func (b *Board) OpenIn(buckets []byte, after uint64) iter.Seq2[uint64, Item] {
+	indexes := make(map[*versionIndex]bool)
+	for _, bucket := range buckets {
+		indexes[&b.buckets[bucket]] = true
+	}
+	return b.merged(indexes, after)
+}
+
+// Account returns up to max payments from or to an account, the latest change first.
+func (b *Board) Account(account common.Address, max int) []ID {
+	return b.AccountUpTo(account, b.version, max)
+}
+
+// AccountUpTo is like [Board.Account] for the payments that have not changed after a version.
+func (b *Board) AccountUpTo(account common.Address, version uint64, max int) []ID {
+	if a := b.accounts[account]; a != nil {
+		return a.changes.newest(version, max)
+	}
+	return nil
+}
+
+// Newest returns up to max payments, the latest change first.
+func (b *Board) Newest(max int) []ID { return b.changes.newest(b.version, max) }
+
+// Since returns up to max payments that changed after a version, the earliest change first, and the version up to which
+// the result is complete.
+func (b *Board) Since(version uint64, max int) (ids []ID, upTo uint64) {
+	entries := b.changes.after(version)
+	ids = slices.Grow(ids, min(len(entries), max))
+	for _, e := range entries {
+		if e.rec == nil {
+			continue
+		}
+		if len(ids) == max {
+			return ids, version
+		}
+		ids, version = append(ids, e.rec.tx.id), e.version
+	}
+	return ids, b.version
+}
+
+// Bucket returns the sorted ids of the payments in a bucket that are not final.
+func (b *Board) Bucket(bucket byte) []ID {
+	ids := b.buckets[bucket].newest(b.version, b.Len())
+	slices.SortFunc(ids, ID.Cmp)
+	return ids
+}
+
+// markChanged gives a record the newest version.
+func (b *Board) markChanged(rec *record) {
+	b.version++
+	for _, x := range b.indexesOf(rec) {
+		if rec.version != 0 {
+			x.remove(rec.version)
+		}
+		x.push(b.version, rec)
+	}
+	rec.version = b.version
+}
+
+// indexesOf returns the indexes that list a record by its last change.
+func (b *Board) indexesOf(rec *record) []*versionIndex {
+	all := []*versionIndex{&b.changes, &rec.payer.changes, &rec.payee.changes}
+	if rec.payer == rec.payee {
+		return all[:2]
+	}
+	return all
+}
