@@ -1,8 +1,10 @@
 package aggregator
 
 import (
+	"cmp"
 	"fmt"
 	"net"
+	"net/netip"
 
 	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/aggregator/web"
@@ -19,6 +21,8 @@ type HTTPConfig struct {
 	// Hosts and Origins are the host names and origins that are allowed in addition to the local machine. See
 	// [httpapi.Config].
 	Hosts, Origins []string
+	Proxies        []netip.Prefix // see [httpapi.Config]
+	Limits         httpapi.Limits // the zero value selects [httpapi.DefaultLimits]
 	// Demo replays the demo scene. It is nil outside a demo.
 	Demo     httpapi.Demo
 	Gatherer prometheus.Gatherer
@@ -35,7 +39,8 @@ func (a *Aggregator) HTTP(cfg HTTPConfig) (*httpapi.Server, error) {
 	return httpapi.New(httpapi.Config{
 		File: cfg.File, Rules: a.cfg.Rules, Archive: NewBulletin(a.archive, describer), Chain: a.Replica(), Node: a.Node(), Relay: a.relay,
 		Page: page, Describer: describer, Health: a.Health, Demo: cfg.Demo, Version: cfg.Version, Boot: a.cfg.Boot, Hosts: cfg.Hosts, Origins: cfg.Origins,
-		Transfers: a.transfers, Limits: httpapi.DefaultLimits(), Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
+		Transfers: a.transfers, Proxies: cfg.Proxies, Limits: cmp.Or(cfg.Limits, httpapi.DefaultLimits()),
+		Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
 	})
 }
 

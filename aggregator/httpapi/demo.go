@@ -107,11 +107,12 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 		s.kit.WriteError(w, noDemo())
 		return
 	}
-	if err := s.kit.Enter(); err != nil {
+	leave, err := s.kit.Enter(r)
+	if err != nil {
 		s.kit.WriteError(w, err)
 		return
 	}
-	defer s.kit.Leave()
+	defer leave()
 	select {
 	case s.playing <- struct{}{}:
 		defer func() { <-s.playing }()
@@ -135,7 +136,7 @@ func (s *Server) serveChainedFlow(w http.ResponseWriter, r *http.Request) {
 	if err := out.Comment("the scene starts right after a new block, once its accounts are funded"); err != nil {
 		return // the client has disconnected
 	}
-	err := s.cfg.Demo.Play(r.Context(), func(e DemoEvent) {
+	err = s.cfg.Demo.Play(r.Context(), func(e DemoEvent) {
 		switch {
 		case e.Step != nil:
 			write("step", e.Step)

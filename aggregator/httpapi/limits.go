@@ -12,9 +12,11 @@ type Limits struct {
 	// Body is the maximum size of a request body, in bytes. A raw transaction with its envelope needs at most 12 kB of
 	// hex.
 	Body int64
-	// Streams is the maximum number of long-lived requests: event streams, waiting submits and demo scenes. Each uses
-	// about 20 kB.
+	// Streams is the maximum number of event streams, and separately of waiting submits and demo scenes. Each uses about
+	// 20 kB. A 16th of the process's file descriptors applies if that is less.
 	Streams int
+	// StreamShare is the part of Streams that one IP address may use; 0 means all. It shrinks with Streams.
+	StreamShare int
 	// Requests is the rate limit per IP address, in requests per second, and Burst is its burst size. Loading the page
 	// makes about twenty requests.
 	Requests float64
@@ -35,7 +37,7 @@ type Limits struct {
 // DefaultLimits returns limits for an aggregator with a few hundred clients.
 func DefaultLimits() Limits {
 	return Limits{
-		Body: 64 << 10, Streams: 4_096, Requests: 100, Burst: 400, Writes: 20, WriteBurst: 60,
+		Body: 64 << 10, Streams: 4_096, StreamShare: 256, Requests: 100, Burst: 400, Writes: 20, WriteBurst: 60,
 		Events: 10_000, EventBytes: 64 << 20, Slow: 10 * time.Second, Request: 15 * time.Second,
 	}
 }
@@ -56,6 +58,6 @@ func (l *Limits) validate() error {
 func (l *Limits) requestLimits() httpkit.Limits {
 	return httpkit.Limits{
 		Body: l.Body, Streams: l.Streams, Requests: l.Requests, Burst: l.Burst, Writes: l.Writes, WriteBurst: l.WriteBurst,
-		Slow: l.Slow, Request: l.Request,
+		StreamShare: l.StreamShare, Slow: l.Slow, Request: l.Request,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/allegro-p2p/allegro/aggregator/internal/checkout"
@@ -47,6 +48,8 @@ type Config struct {
 	Hosts []string
 	// Origins are the other origins, such as https://example.org, whose pages may read and submit.
 	Origins []string
+	// Proxies are the callers whose X-Forwarded-For header names the client to which the limits apply.
+	Proxies []netip.Prefix
 	Limits  Limits
 
 	// Now is the peer's clock.
@@ -113,7 +116,8 @@ func New(cfg Config) (*Server, error) {
 	}
 	var err error
 	s.kit, err = httpkit.New(httpkit.Config{
-		Hosts: cfg.Hosts, Origins: cfg.Origins, Limits: cfg.Limits.requestLimits(), Hints: hints, Now: cfg.Now, Registerer: cfg.Registerer,
+		Hosts: cfg.Hosts, Origins: cfg.Origins, Proxies: cfg.Proxies,
+		Limits: cfg.Limits.requestLimits(), Hints: hints, Now: cfg.Now, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("http: %w", err)

@@ -68,10 +68,11 @@ func (s *Server) serveSubmit(ctx context.Context, r *http.Request) (any, error) 
 		return nil, err
 	}
 	if wait > 0 {
-		if err := s.kit.Enter(); err != nil {
+		leave, err := s.kit.Enter(r)
+		if err != nil {
 			return nil, err
 		}
-		defer s.kit.Leave()
+		defer leave()
 	}
 	answers, err := s.submit(ctx, tx, wait)
 	if err != nil {

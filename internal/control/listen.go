@@ -21,6 +21,9 @@ const (
 	metricsTimeout = 5 * time.Second
 )
 
+// metricsConnections is enough for several scrapers and health probes.
+const metricsConnections = 64
+
 // endpoint is a TCP server that config.toml can enable.
 type endpoint struct {
 	name, setting, address string
@@ -96,5 +99,7 @@ func (s *Server) announce(ctx context.Context) error {
 }
 
 func (s *Server) serveMetrics(ctx context.Context, listener net.Listener) error {
-	return httpkit.Run(ctx, listener, &http.Server{Handler: s.monitoringRoutes(), ReadHeaderTimeout: headerTimeout})
+	server := &http.Server{Handler: s.monitoringRoutes(), ReadTimeout: 2 * metricsTimeout, ReadHeaderTimeout: headerTimeout, WriteTimeout: 2 * metricsTimeout}
+	httpkit.LimitConnections(server, metricsConnections, metricsConnections/4)
+	return httpkit.Run(ctx, listener, server)
 }

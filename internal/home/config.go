@@ -52,7 +52,7 @@ type P2P struct {
 	Certificate    string   `toml:"certificate" comment:"TLS certificate file for browser connections, relative to this directory; optional. Pages served over https require it, or a TLS proxy. The file is reloaded when it changes."`
 	CertificateKey string   `toml:"certificate_key" comment:"Key file for that certificate. If empty, the key is read from the certificate file."`
 	Peers          []string `toml:"peers" comment:"Peers to stay connected to, in addition to the validators in network.toml. Each address ends in /p2p/PEER_ID."`
-	Public         bool     `toml:"public" comment:"Set this if unknown peers can reach this one. Under overload it then drops gossip from IP addresses that send mostly useless messages."`
+	Public         bool     `toml:"public" comment:"No effect: the limits for unknown peers always apply."`
 	Connections    int      `toml:"connections" comment:"Maximum number of connections, not counting validators and the peers above. 0 allows as many as fit in half of the file descriptors and an eighth of the memory."`
 }
 
@@ -83,11 +83,15 @@ type Delivery struct {
 
 // Aggregator holds the settings of the aggregator role.
 type Aggregator struct {
-	Listen        string   `toml:"listen" comment:"HOST:PORT for the web page and the HTTP API. Empty disables both; port 0 picks a free port."`
-	Hosts         []string `toml:"hosts" comment:"Host names that requests may use, in addition to this machine's own. Other names are rejected to prevent DNS rebinding."`
-	CORS          []string `toml:"cors" comment:"Origins whose pages may call the API, such as https://wallet.example."`
-	RetentionTime Duration `toml:"retention_time" comment:"How long to keep a payment after it is final, such as 720h or 1h30m."`
-	RetentionSize Size     `toml:"retention_size" comment:"Maximum total size of stored payments, such as 500MB or 10GB. Final payments are pruned first, oldest first. The database needs a few times this much disk space."`
+	Listen          string   `toml:"listen" comment:"HOST:PORT for the web page and the HTTP API. Empty disables both; port 0 picks a free port."`
+	Hosts           []string `toml:"hosts" comment:"Host names that requests may use, in addition to this machine's own. Other names are rejected to prevent DNS rebinding."`
+	CORS            []string `toml:"cors" comment:"Origins whose pages may call the API, such as https://wallet.example."`
+	TrustedProxies  []string `toml:"trusted_proxies" comment:"Addresses or networks of reverse proxies, such as 127.0.0.1 or 10.0.0.0/8. The limits below then apply to the client in their X-Forwarded-For header."`
+	ReadsPerSecond  int      `toml:"reads_per_second" comment:"Reads that one IP address may send per second, with a burst of four times as many."`
+	WritesPerSecond int      `toml:"writes_per_second" comment:"Other requests that one IP address may send per second, with a burst of three times as many. A payment takes two."`
+	Streams         int      `toml:"streams" comment:"Maximum number of event streams, and separately of payments that wait for a result. One IP address may use a 16th."`
+	RetentionTime   Duration `toml:"retention_time" comment:"How long to keep a payment after it is final, such as 720h or 1h30m."`
+	RetentionSize   Size     `toml:"retention_size" comment:"Maximum total size of stored payments, such as 500MB or 10GB. Final payments are pruned first, oldest first. The database needs a few times this much disk space."`
 }
 
 // Keystore configures how accounts are unlocked.
@@ -126,6 +130,7 @@ func DefaultConfig(role p2p.Role) Config {
 		SelfSettle: SelfSettle{MaxFeePerHour: "5"},
 		Aggregator: Aggregator{
 			Hosts: []string{}, CORS: []string{}, RetentionTime: Duration(30 * 24 * time.Hour), RetentionSize: 10_000_000_000,
+			TrustedProxies: []string{}, ReadsPerSecond: 100, WritesPerSecond: 20, Streams: 4_096,
 		},
 		Keystore: Keystore{PasswordFile: passwordFile},
 		Metrics:  Metrics{Listen: "127.0.0.1:0"},
@@ -148,7 +153,7 @@ const passwordFile = "keys/password"
 
 // Validate returns an error for the first invalid key. The error names the key and the remedy.
 func (c *Config) Validate() error {
-	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.SelfSettle.check, c.Delivery.check, c.API.check, c.Validator.check, c.Aggregator.check, c.Metrics.check, c.Log.check} {
+	for _, check := range []func() error{c.Node.check, c.P2P.check, c.Chain.check, c.Client.check, c.checkAccept, c.SelfSettle.check, c.Delivery.check, c.API.check, c.Validator.check, c.Aggregator.check, c.Aggregator.checkLimits, c.Metrics.check, c.Log.check} {
 		if err := check(); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/fair"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/time/rate"
@@ -25,15 +26,19 @@ type guard struct {
 	hosts       []string // lower case
 	origins     []string // as browsers send them
 	originCheck *http.CrossOriginProtection
-	reads       *lru.Cache[netip.Prefix, *rate.Limiter]
-	writes      *lru.Cache[netip.Prefix, *rate.Limiter]
+	reads       *lru.Cache[fair.Source, *rate.Limiter]
+	writes      *lru.Cache[fair.Source, *rate.Limiter]
+	proxies     proxies
 	limits      *Limits
 	hints       *Hints
 	now         func() time.Time
 }
 
 func newGuard(cfg *Config) (*guard, error) {
-	g := &guard{hosts: []string{"localhost"}, originCheck: http.NewCrossOriginProtection(), limits: &cfg.Limits, hints: &cfg.Hints, now: cfg.Now}
+	g := &guard{
+		hosts: []string{"localhost"}, originCheck: http.NewCrossOriginProtection(),
+		proxies: cfg.Proxies, limits: &cfg.Limits, hints: &cfg.Hints, now: cfg.Now,
+	}
 	for _, h := range cfg.Hosts {
 		if err := netfile.CheckHost(h); err != nil {
 			return nil, err
@@ -48,10 +53,10 @@ func newGuard(cfg *Config) (*guard, error) {
 		g.origins = append(g.origins, origin)
 	}
 	var err error
-	if g.reads, err = lru.New[netip.Prefix, *rate.Limiter](maxRateLimiters); err != nil {
+	if g.reads, err = lru.New[fair.Source, *rate.Limiter](maxRateLimiters); err != nil {
 		return nil, err
 	}
-	g.writes, err = lru.New[netip.Prefix, *rate.Limiter](maxRateLimiters)
+	g.writes, err = lru.New[fair.Source, *rate.Limiter](maxRateLimiters)
 	return g, err
 }
 
@@ -102,7 +107,7 @@ func (g *guard) limiter(r *http.Request) *rate.Limiter {
 	if !IsRead(r.Method) {
 		limiters, every, burst = g.writes, g.limits.Writes, g.limits.WriteBurst
 	}
-	from := networkOf(r.RemoteAddr)
+	from := g.proxies.sourceOf(r)
 	if l, known := limiters.Get(from); known {
 		return l
 	}
@@ -116,23 +121,6 @@ func (g *guard) limiter(r *http.Request) *rate.Limiter {
 // IsRead reports whether an HTTP method only reads.
 func IsRead(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
-}
-
-// networkOf returns the addresses that one host typically controls: an IPv4 address, or the /64 of an IPv6 address.
-func networkOf(remote string) netip.Prefix {
-	at, err := netip.ParseAddrPort(remote)
-	if err != nil {
-		return netip.Prefix{} // all callers without an IP address share one limit
-	}
-	bits := 32
-	if a := at.Addr().Unmap(); a.Is6() {
-		bits = 64
-	}
-	p, err := at.Addr().Unmap().Prefix(bits)
-	if err != nil {
-		return netip.Prefix{}
-	}
-	return p
 }
 
 // browserOrigin normalizes an origin as browsers do: lower case, and without the scheme's default port. It returns an
@@ -177,4 +165,13 @@ func setSecurityHeaders(h http.Header) {
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+}
+
+// bytesPerRequest is the part of a response that counts as a further request.
+const bytesPerRequest = 16 << 10
+
+// chargeResponse makes a large response count as several requests, even if that overdraws the limit.
+func (g *guard) chargeResponse(r *http.Request, bytes int) {
+	limiter := g.limiter(r)
+	limiter.ReserveN(g.now(), min(bytes/bytesPerRequest, limiter.Burst()))
 }

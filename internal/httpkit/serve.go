@@ -26,7 +26,9 @@ const (
 
 // Serve serves routes until ctx ends, and then shuts down gracefully. It closes the listener.
 func (k *Kit) Serve(ctx context.Context, listener net.Listener, routes *http.ServeMux) error {
-	return Run(ctx, listener, &http.Server{Handler: k.guarded(routes), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader})
+	server := &http.Server{Handler: k.guarded(routes), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader}
+	limitConnections(server, k.connections, k.guard.proxies, func() { k.metrics.refused.WithLabelValues(Busy).Inc() })
+	return Run(ctx, listener, server)
 }
 
 // Run is [Kit.Serve] for any server. It sets the server's BaseContext, so that streams and waiting requests end with
@@ -68,10 +70,12 @@ func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 		setSecurityHeaders(w.Header())
 		// CORS comes first, so that a page that may read responses can also read rejections.
 		if k.guard.handleCORS(w, r) {
+			setDeadlines(w, k.cfg.Limits.Slow)
 			return
 		}
 		if refusal := k.guard.check(r); refusal != nil {
 			k.metrics.refused.WithLabelValues(refusal.Code).Inc()
+			setDeadlines(w, k.cfg.Limits.Slow) // the server still reads the body
 			k.WriteError(w, refusal)
 			return
 		}
@@ -82,6 +86,9 @@ func (k *Kit) guarded(mux *http.ServeMux) http.Handler {
 		_, route := mux.Handler(bounded)
 		bounded.Body = http.MaxBytesReader(recorder, r.Body, k.cfg.Limits.Body)
 		mux.ServeHTTP(recorder, bounded)
+		if !recorder.stream {
+			k.guard.chargeResponse(r, recorder.bytes)
+		}
 		k.metrics.observe(route, recorder.status, k.cfg.Now().Sub(start), recorder.stream)
 	})
 }
@@ -97,16 +104,22 @@ func withOneSlash(u *url.URL) *url.URL {
 	return &one
 }
 
-// recorder records the status of a response, and whether it is a stream.
+// recorder records the status and size of a response, and whether it is a stream.
 type recorder struct {
 	http.ResponseWriter
 	status int
+	bytes  int
 	stream bool
 }
 
 func (r *recorder) WriteHeader(status int) {
 	r.status = status
 	r.ResponseWriter.WriteHeader(status)
+}
+
+func (r *recorder) Write(p []byte) (int, error) {
+	r.bytes += len(p)
+	return r.ResponseWriter.Write(p)
 }
 
 // Unwrap lets [http.ResponseController] reach the connection.

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/allegro-p2p/allegro/internal/fair"
 )
 
 const (
@@ -23,21 +25,20 @@ const (
 // eventReset notifies a reader that it has missed events and must reload its state.
 const eventReset = "reset"
 
-// Enter acquires a slot for a long-lived request. It fails if none is free.
-func (k *Kit) Enter() error {
-	select {
-	case k.streams <- struct{}{}:
-		return nil
-	default:
-		return &Error{
-			Status: http.StatusServiceUnavailable, Code: Busy, Message: fmt.Sprintf("the limit of %d open requests is reached", cap(k.streams)),
-			Hint: k.cfg.Hints.Busy,
+// Enter acquires a slot for a request that waits, and returns the function that releases it.
+func (k *Kit) Enter(r *http.Request) (leave func(), err error) { return k.enter(k.waits, r) }
+
+func (k *Kit) enter(pool *fair.Pool, r *http.Request) (leave func(), err error) {
+	source := k.guard.proxies.sourceOf(r)
+	if !pool.Take(source, 1) {
+		k.metrics.refused.WithLabelValues(Busy).Inc()
+		return nil, &Error{
+			Status: http.StatusServiceUnavailable, Code: Busy, Hint: k.cfg.Hints.Busy,
+			Message: "the limit of open requests is reached, for this address or for the server",
 		}
 	}
+	return func() { pool.Release(source, 1) }, nil
 }
-
-// Leave releases the slot that Enter acquired.
-func (k *Kit) Leave() { <-k.streams }
 
 // EventID identifies an event. Place is its position, and Mark distinguishes it from the same position in a different
 // history.
@@ -84,12 +85,12 @@ func (k *Kit) Events(open func(*http.Request) (feed Feed, known bool, err error)
 			k.WriteError(w, err)
 			return
 		}
-		if err := k.Enter(); err != nil {
-			k.metrics.refused.WithLabelValues(Busy).Inc()
+		leave, err := k.enter(k.streams, r)
+		if err != nil {
 			k.WriteError(w, err)
 			return
 		}
-		defer k.Leave()
+		defer leave()
 		k.metrics.clients.Inc()
 		defer k.metrics.clients.Dec()
 		out := k.NewStream(w)

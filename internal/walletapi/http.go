@@ -184,10 +184,11 @@ func (h *httpAPI) withWait(handle func(context.Context, *http.Request) (id fastp
 		if err != nil {
 			return nil, err
 		}
-		if err := h.kit.Enter(); err != nil {
+		leave, err := h.kit.Enter(r)
+		if err != nil {
 			return nil, err
 		}
-		defer h.kit.Leave()
+		defer leave()
 		id, before, err := handle(ctx, r)
 		if err != nil {
 			return nil, err

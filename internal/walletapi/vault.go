@@ -88,7 +88,7 @@ func (h *httpAPI) postDeposit(ctx context.Context, r *http.Request) (any, error)
 	if o.All {
 		amount = nil
 	}
-	return h.runVaultOrder(ctx, key, o, &in.vaultInput, amount)
+	return h.runVaultOrder(ctx, r, key, o, &in.vaultInput, amount)
 }
 
 func (h *httpAPI) postExit(ctx context.Context, r *http.Request) (any, error) {
@@ -103,11 +103,11 @@ func (h *httpAPI) postExit(ctx context.Context, r *http.Request) (any, error) {
 	if in.Step != RequestExit && in.Step != CompleteExit {
 		return nil, httpkit.BadRequestf("step %q must be %s or %s", in.Step, RequestExit, CompleteExit)
 	}
-	return h.runVaultOrder(ctx, key, VaultOrder{Action: in.Step}, &in.vaultInput, nil)
+	return h.runVaultOrder(ctx, r, key, VaultOrder{Action: in.Step}, &in.vaultInput, nil)
 }
 
 // runVaultOrder completes an order from the input and executes it.
-func (h *httpAPI) runVaultOrder(ctx context.Context, key string, o VaultOrder, in *vaultInput, amount *string) (_ any, err error) {
+func (h *httpAPI) runVaultOrder(ctx context.Context, r *http.Request, key string, o VaultOrder, in *vaultInput, amount *string) (_ any, err error) {
 	if o.Account, err = h.ownAccount("from", in.From); err != nil {
 		return nil, err
 	}
@@ -120,10 +120,11 @@ func (h *httpAPI) runVaultOrder(ctx context.Context, key string, o VaultOrder, i
 		return nil, err
 	}
 	o.Amount = *cmp.Or(units, new(uint256.Int))
-	if err := h.kit.Enter(); err != nil {
+	leave, err := h.kit.Enter(r)
+	if err != nil {
 		return nil, err
 	}
-	defer h.kit.Leave()
+	defer leave()
 	result, before, err := h.wallet.VaultLimited(ctx, key, o)
 	if err != nil {
 		return nil, vaultError(err)
@@ -168,10 +169,11 @@ func (h *httpAPI) postWithdrawal(ctx context.Context, r *http.Request) (any, err
 	if err != nil {
 		return nil, err
 	}
-	if err := h.kit.Enter(); err != nil {
+	leave, err := h.kit.Enter(r)
+	if err != nil {
 		return nil, err
 	}
-	defer h.kit.Leave()
+	defer leave()
 	id, before, err := h.pay(ctx, viaHTTP, &payInput{
 		From: in.From, To: owner.Hex(), Amount: &in.Amount, Asset: in.Asset, Payout: true, parents: planner.Parents{Auto: true}, key: key,
 	})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator"
 	"github.com/allegro-p2p/allegro/aggregator/archive"
+	"github.com/allegro-p2p/allegro/aggregator/httpapi"
 	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -37,7 +38,13 @@ func retention(h *home.Home) archive.Retention {
 
 func (d *Daemon) pageConfig() aggregator.HTTPConfig {
 	cfg := d.Home.Config().Aggregator
-	return aggregator.HTTPConfig{File: d.File, Version: d.Options.Version, Hosts: cfg.Hosts, Origins: cfg.CORS, Gatherer: d.Registry}
+	limits := httpapi.DefaultLimits()
+	limits.Requests, limits.Burst = float64(cfg.ReadsPerSecond), 4*cfg.ReadsPerSecond
+	limits.Writes, limits.WriteBurst = float64(cfg.WritesPerSecond), 3*cfg.WritesPerSecond
+	limits.Streams, limits.StreamShare = cfg.Streams, max(cfg.Streams/16, 1)
+	return aggregator.HTTPConfig{
+		File: d.File, Version: d.Options.Version, Hosts: cfg.Hosts, Origins: cfg.CORS, Proxies: cfg.Proxies(), Limits: limits, Gatherer: d.Registry,
+	}
 }
 
 // archiveHistory adapts an archive to [control.History].

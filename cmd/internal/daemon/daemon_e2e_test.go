@@ -319,13 +319,17 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 			defer stop()
 			return w.caller(nil, w.wait(c, "api").Running.APIURL, "").with("Host", "wallet.example").send("/openapi.yaml", "").StatusCode
 		}},
-		"aggregator.listen":         {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Aggregator.Listen }}, // see TestPortInUse
-		"aggregator.hosts":          {"board.example", daemon(func(d *Daemon) any { return d.pageConfig().Hosts })},
-		"aggregator.cors":           {"https://wallet.example", daemon(func(d *Daemon) any { return d.pageConfig().Origins })},
-		"aggregator.retention_time": {"1h", daemon(func(d *Daemon) any { return retention(d.Home).Time })},
-		"aggregator.retention_size": {"1MB", daemon(func(d *Daemon) any { return retention(d.Home).Bytes })},
-		"metrics.listen":            {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Metrics.Listen }}, // see TestPortInUse
-		"validator.sponsor":         {another, self(func(s api.Self) any { return s.Account })},
+		"aggregator.listen":            {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Aggregator.Listen }}, // see TestPortInUse
+		"aggregator.hosts":             {"board.example", daemon(func(d *Daemon) any { return d.pageConfig().Hosts })},
+		"aggregator.cors":              {"https://wallet.example", daemon(func(d *Daemon) any { return d.pageConfig().Origins })},
+		"aggregator.trusted_proxies":   {"127.0.0.1", daemon(func(d *Daemon) any { return d.pageConfig().Proxies })},
+		"aggregator.reads_per_second":  {"7", daemon(func(d *Daemon) any { return d.pageConfig().Limits.Requests })},
+		"aggregator.writes_per_second": {"7", daemon(func(d *Daemon) any { return d.pageConfig().Limits.Writes })},
+		"aggregator.streams":           {"7", daemon(func(d *Daemon) any { return d.pageConfig().Limits.Streams })},
+		"aggregator.retention_time":    {"1h", daemon(func(d *Daemon) any { return retention(d.Home).Time })},
+		"aggregator.retention_size":    {"1MB", daemon(func(d *Daemon) any { return retention(d.Home).Bytes })},
+		"metrics.listen":               {"127.0.0.1:1", func(_ *testing.T, h *home.Home) any { return h.Config().Metrics.Listen }}, // see TestPortInUse
+		"validator.sponsor":            {another, self(func(s api.Self) any { return s.Account })},
 		"validator.hourly_budget": {"5", func(t *testing.T, h *home.Home) any {
 			budget, err := h.Config().Validator.Budget(0)
 			require.NoError(t, err)
