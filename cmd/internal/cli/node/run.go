@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/format"
 	"github.com/allegro-p2p/allegro/internal/home"
+	"github.com/allegro-p2p/allegro/internal/memory"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/document"
 )
@@ -119,6 +120,9 @@ func runRole(ctx context.Context, cmd *cli.Command, h *home.Home, role p2p.Role,
 		return cli.Usage(err)
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go memory.Govern(ctx)
 	for {
 		if err = runOnce(ctx, cmd, h, asJSON); !errors.Is(err, daemon.ErrNewVoteKey) {
 			return err
