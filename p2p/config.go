@@ -53,8 +53,7 @@ type Config struct {
 	// require Browser.
 	Certificate, CertificateKey string
 	Peers                       []string // additional peers to stay connected to; see [ParsePeer]
-	// Public means that untrusted peers can reach this node. Under overload it then drops messages from IP addresses
-	// that send mostly useless ones.
+	// Public has no effect: the limits for untrusted peers always apply.
 	Public bool
 
 	Sink      Sink

@@ -59,7 +59,7 @@ func (n *Node) Cosign(ctx context.Context, c *fastpay.Committee, signer int, lis
 
 func (n *Node) cosignService() *wire.Service {
 	return &wire.Service{
-		Protocol: wire.Cosign, Limiter: cosignRate.limiter(), Timeout: cosignTimeout,
+		Protocol: wire.Cosign, Limiter: n.limiter("cosign", cosignRate), Timeout: cosignTimeout,
 		Accept: n.acceptCosign,
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/libp2p/go-libp2p/core/network"
 )
@@ -39,6 +40,7 @@ func (n *Node) serveSubscriber(ctx context.Context, stream network.Stream) error
 		return fmt.Errorf("%w: %w", wire.ErrResourceLimit, err)
 	}
 	w := newSubscriber(stream.Conn().RemotePeer(), n.metrics)
+	w.source = n.guard.Source(w.peer)
 	defer n.subscribers.remove(w)
 	n.tasks.Go(func() {
 		defer cancel()
@@ -52,6 +54,9 @@ func (n *Node) serveSubscriber(ctx context.Context, stream network.Stream) error
 		}
 		var b followBody
 		if err := wire.Decode("follow", data, &b); err != nil {
+			return err
+		}
+		if err := n.budgets.Follow.Wait(ctx, w.peer, quota.CostFrame+len(b.Accounts)); err != nil {
 			return err
 		}
 		w.escapes.Store(b.Escapes)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/ethereum/go-ethereum/common"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
-	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/gologshim"
 )
 
@@ -24,6 +24,8 @@ type gossipRouter struct {
 	sink         sinks
 	subscribers  *subscriberSet
 	lacks        *lacks
+	budget       *quota.Budget
+	inspector    *gossip.Inspector
 	wallet       bool           // receive payments and votes only while a Tail is open
 	random       func() float64 // see [Config.Jitter]
 	metrics      *metrics
@@ -38,12 +40,13 @@ type gossipRouter struct {
 	committees []*committeeTopics // in the order joined; guarded by mu
 }
 
-// newGossip starts pubsub, which runs until ctx ends. The host must have no connections yet. appScore returns the
-// application-specific part of a peer's score.
-func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *verifier, f *subscriberSet, m *metrics, appScore func(PeerID) float64, changed func()) (*gossipRouter, error) {
+// newGossip starts pubsub, which runs until the node has stopped. The node must have no connections yet.
+func newGossip(n *Node, sink sinks) (*gossipRouter, error) {
+	cfg, m, changed := &n.cfg, n.metrics, n.changes.Notify
 	g := &gossipRouter{
-		rules: cfg.Rules, verify: v, sink: sink, subscribers: f, lacks: &lacks{byKey: make(map[voteKey][]Lack)},
+		rules: cfg.Rules, verify: n.verify, sink: sink, subscribers: n.subscribers, lacks: &lacks{byKey: make(map[voteKey][]Lack)},
 		wallet: sink.news != nil, random: cfg.Jitter, metrics: m, tracer: gossip.NewTracer(m.gossip, changed), changed: changed,
+		budget: n.budgets.Gossip, inspector: gossip.NewInspector(n.guard, n.budgets.Gossip),
 	}
 	committee, _ := cfg.Rules.Committee(cfg.Committee)
 	opts := []pubsub.Option{
@@ -61,15 +64,15 @@ func newGossip(ctx context.Context, h host.Host, cfg *Config, sink sinks, v *ver
 		pubsub.WithValidateQueueSize(cfg.Limits.Queue),
 		pubsub.WithPeerOutboundQueueSize(cfg.Limits.Queue),
 		pubsub.WithSubscriptionFilter(gossip.NewTopicFilter(cfg.Rules)),
-		pubsub.WithPeerScore(gossip.ScoreParams(appScore), gossip.ScoreThresholds()),
+		pubsub.WithPeerScore(gossip.ScoreParams(n.roster.appScore), gossip.ScoreThresholds()),
 		pubsub.WithPeerScoreInspect(pubsub.ExtendedPeerScoreInspectFn(func(scores map[PeerID]*pubsub.PeerScoreSnapshot) { g.scores.Store(&scores) }), gossip.InspectInterval),
+		pubsub.WithAppSpecificRpcInspector(g.inspector.Inspect),
 		pubsub.WithRawTracer(g.tracer),
 		pubsub.WithLogger(slog.New(gologshim.Logger("pubsub").Handler())),
 	}
-	if cfg.Public {
-		opts = append(opts, pubsub.WithPeerGater(pubsub.DefaultPeerGaterParams()))
-	}
-	ps, err := pubsub.NewGossipSub(ctx, h, opts...)
+	// Pubsub's peer gater is not used. It counts ignored messages against their sender, and most honest messages are ignored
+	// because they need no forwarding.
+	ps, err := pubsub.NewGossipSub(n.life, n.host, opts...)
 	if err != nil {
 		return nil, fmt.Errorf("p2p: starting gossip: %w", err)
 	}

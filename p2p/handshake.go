@@ -220,7 +220,7 @@ func (n *Node) resetIfUnsubscribed(ctx context.Context, id PeerID, after time.Du
 
 func (n *Node) helloService() *wire.Service {
 	return &wire.Service{
-		Protocol: wire.Hello, Limiter: n.cfg.Limits.HelloRate.limiter(), Timeout: n.cfg.Limits.HelloTimeout,
+		Protocol: wire.Hello, Limiter: n.limiter("hello", n.cfg.Limits.HelloRate), Timeout: n.cfg.Limits.HelloTimeout,
 		Accept: func(from PeerID, request []byte) (wire.Job, error) {
 			req, err := decodeHelloRequest(request)
 			if err != nil {

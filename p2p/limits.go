@@ -2,10 +2,11 @@ package p2p
 
 import (
 	"fmt"
+	"math"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/transport"
-	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"golang.org/x/time/rate"
 )
 
@@ -15,7 +16,21 @@ type Rate struct {
 	Burst     int
 }
 
-func (r Rate) limiter() *wire.Limiter { return wire.NewLimiter(r.PerSecond, r.Burst) }
+// sourcePeers is the number of peers whose rates of requests one IP address may use together.
+const sourcePeers = 16
+
+// limiter returns the budget for the requests of a protocol.
+func (n *Node) limiter(input string, r Rate) *quota.Budget {
+	return n.guard.NewBudget(input, quota.Rate{PerSecond: min(float64(r.PerSecond), math.MaxInt32), Burst: float64(r.Burst), Peers: sourcePeers})
+}
+
+// Charge records that a peer has gossiped a payment that gets no vote. While a peer or its address exceeds its allowance,
+// the node drops its gossip. Validators and configured peers are exempt.
+func (n *Node) Charge(from PeerID) { n.budgets.Gossip.Charge(from, 1) }
+
+// Overload names the input that the node is continuously refusing or delaying because its senders exceed their limits.
+// It returns "" if there is none.
+func (n *Node) Overload() string { return n.guard.Overload() }
 
 // Limits holds a node's local limits and timeouts. Peers with different values remain compatible; the limits that
 // determine validity are in package fastpay.

@@ -35,6 +35,7 @@ type metrics struct {
 	peers         *prometheus.GaugeVec   // role
 	dials         *prometheus.CounterVec // result
 	connsRefused  prometheus.Counter
+	throttled     *prometheus.CounterVec   // input
 	committee     *prometheus.GaugeVec     // epoch
 	threshold     *prometheus.GaugeVec     // epoch
 	reachable     *prometheus.GaugeVec     // epoch
@@ -70,6 +71,8 @@ func newMetrics(reg prometheus.Registerer, role Role, version string) (*metrics,
 	m.peers = set.Gauge("allegro_peers", "Connected peers whose hello succeeded.", "role")
 	m.dials = set.Counter("allegro_dials_total", "Dials of configured peers and validators, by result.", "result")
 	m.connsRefused = set.Counter("allegro_connections_refused_total", "Inbound connections refused at the connection limit.").WithLabelValues()
+	m.throttled = set.Counter("allegro_throttled_total", "Inputs that were refused or delayed because their peer or its address exceeded a limit.", "input")
+	m.throttled.WithLabelValues("connection")
 	m.committee = set.Gauge("allegro_committee_size", "Validators in a joined committee.", "epoch")
 	m.threshold = set.Gauge("allegro_committee_threshold", "Weight that a QC of a joined committee requires.", "epoch")
 	m.reachable = set.Gauge("allegro_committee_reachable", "Weight of the validators that are connected, subscribed, voting and able to pay chain fees, including this node.", "epoch")

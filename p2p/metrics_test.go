@@ -43,7 +43,7 @@ func TestMetricNames(t *testing.T) {
 		"allegro_gossip_mesh_peers{topic}", "allegro_gossip_graft_total{topic}", "allegro_gossip_prune_total{topic}",
 		"allegro_gossip_rpc_dropped_total{}", "allegro_gossip_drop_total{where}", "allegro_gossip_bytes_total{dir}",
 		"allegro_gossip_duplicate_delay_seconds{topic}", "allegro_gossip_validation_seconds{topic}",
-		"allegro_hello_total{result}", "allegro_hello_served_total{result}", "allegro_dials_total{result}", "allegro_connections_refused_total{}",
+		"allegro_hello_total{result}", "allegro_hello_served_total{result}", "allegro_dials_total{result}", "allegro_connections_refused_total{}", "allegro_throttled_total{input}",
 		"allegro_submit_requests_total{result}", "allegro_submit_served_total{result}", "allegro_submit_items_total{code}",
 		"allegro_sync_requests_total{kind,result}", "allegro_sync_served_total{kind,result}",
 		"allegro_sync_items_total{kind}", "allegro_sync_dropped_total{}", "allegro_peers{role}", "allegro_stream_seconds{protocol}",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/task"
 	"github.com/allegro-p2p/allegro/p2p/internal/transport"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
@@ -26,6 +27,8 @@ type Node struct {
 	cfg          Config
 	log          *zap.SugaredLogger
 	parts        []networkPart // digests of the network file
+	guard        *quota.Guard
+	budgets      quota.Budgets
 	verify       *verifier
 	host         host.Host
 	metrics      *metrics
@@ -74,11 +77,12 @@ func New(cfg Config) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
+	guard := quota.NewGuard(m.throttled)
 	h, err := transport.NewHost(&transport.Config{
 		Key: cfg.Identity.key, UserAgent: fmt.Sprintf("allegro/%s/%s", cfg.Version, cfg.Role), Announce: cfg.Announce,
 		Browser: cfg.Browser, Certificate: cfg.Certificate, CertificateKey: cfg.CertificateKey, Transport: cfg.Transport,
 		ConnLow: cfg.Limits.ConnLow, ConnHigh: cfg.Limits.ConnHigh, ConnGrace: cfg.Limits.ConnGrace,
-		Registerer: cfg.Registerer, Refused: m.connsRefused,
+		Registerer: cfg.Registerer, Refused: m.connsRefused, Guard: guard,
 	})
 	if err != nil {
 		m.unregister()
@@ -89,9 +93,9 @@ func New(cfg Config) (_ *Node, err error) {
 	n := &Node{
 		cfg: cfg, host: h, metrics: m, listening: make(chan struct{}),
 		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), subscription: newSubscription(sink.news), subscribers: newSubscriberSet(m, cfg.Held),
-		members: cfg.Members,
-		log:     log,
-		server:  &wire.Server{Host: h, Seconds: m.streamSeconds},
+		members: cfg.Members, guard: guard, budgets: guard.NewBudgets(),
+		log:    log,
+		server: &wire.Server{Host: h, Seconds: m.streamSeconds},
 	}
 	n.verify.OnCheck(m.signatures.Inc)
 	n.life, n.end = context.WithCancel(context.Background())
@@ -106,7 +110,7 @@ func New(cfg Config) (_ *Node, err error) {
 		host: h, roster: n.roster, metrics: m, limits: &n.cfg.Limits, jitter: cfg.Jitter,
 		changed: n.changes.Notify, known: targets, active: make(map[PeerID]activeTarget),
 	}
-	if n.gossip, err = newGossip(n.life, h, &n.cfg, sink, n.verify, n.subscribers, m, n.roster.appScore, n.changes.Notify); err != nil {
+	if n.gossip, err = newGossip(n, sink); err != nil {
 		return nil, err
 	}
 	n.gossip.lacks.peerOf = n.roster.peerOf
@@ -134,11 +138,13 @@ func New(cfg Config) (_ *Node, err error) {
 	}
 	h.Network().Notify(&network.NotifyBundle{
 		ConnectedF: func(_ network.Network, c network.Conn) {
+			guard.Connected(c.RemotePeer(), c.RemoteMultiaddr())
 			n.roster.connected(c)
 			n.tasks.Go(func() { n.handshake(n.active, c) })
 		},
 		DisconnectedF: func(_ network.Network, c network.Conn) {
 			n.roster.disconnected(c)
+			n.gossip.inspector.Disconnected(c.RemotePeer())
 			n.dialer.notify(c.RemotePeer())
 		},
 	})

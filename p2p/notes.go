@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -103,17 +104,24 @@ func (n *Node) AskNotes(ctx context.Context, peer PeerID, req *NotesRequest) (No
 
 func (n *Node) notesService() *wire.Service {
 	return &wire.Service{
-		Protocol: wire.Notes, Limiter: notesRate.limiter(), Timeout: notesTimeout,
+		Protocol: wire.Notes, Limiter: n.limiter("notes", notesRate), Timeout: notesTimeout,
 		Accept: n.acceptNotes,
 	}
 }
 
-func (n *Node) acceptNotes(_ PeerID, request []byte) (wire.Job, error) {
+func (n *Node) acceptNotes(from PeerID, request []byte) (wire.Job, error) {
 	req, err := parseNotesRequest(request)
 	if err != nil {
 		return wire.Job{}, err
 	}
 	return wire.Job{Answer: func(ctx context.Context) ([]byte, error) {
+		cost := quota.CostSignature*(len(req.Keys)+len(req.Notes)) + quota.CostItem*(len(req.Offered)+len(req.WantKeys)+len(req.WantNotes))
+		if err := n.budgets.Notes.Wait(ctx, from, cost); err != nil {
+			return nil, err
+		}
+		if !n.budgets.NoteKeys.Allow(from, len(req.Keys)) {
+			return nil, quota.ErrExceeded
+		}
 		res, err := n.cfg.NoteKeeper.Answer(ctx, &req)
 		return wire.Encode(&res), err
 	}}, nil

@@ -11,8 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Peers behind one router receive votes, however many have connected within the hour. The validator has the settings
-// that the manual recommends for public hosts.
+// Peers behind one router receive votes, however many have connected within the hour.
 func TestManyBehindOneAddress(t *testing.T) {
 	simulate(t, 1, func(s *simulation) {
 		v := s.start(validator(0), 0, func(c *p2p.Config) { c.Public = true })

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
@@ -38,7 +39,7 @@ func (n *Node) submit(ctx context.Context, to PeerID, items []fastpay.Payment) (
 
 func (n *Node) submitService() *wire.Service {
 	return &wire.Service{
-		Protocol: wire.Submit, Limiter: n.cfg.Limits.SubmitRate.limiter(), Timeout: n.cfg.Limits.SubmitTimeout,
+		Protocol: wire.Submit, Limiter: n.limiter("submit", n.cfg.Limits.SubmitRate), Timeout: n.cfg.Limits.SubmitTimeout,
 		Accept: func(from PeerID, request []byte) (wire.Job, error) {
 			items, err := fastpay.SplitPayments(request)
 			if err != nil {
@@ -55,6 +56,10 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 	results := make([]SubmitResult, len(items))
 	var payments []fastpay.Payment
 	var indexes []int // position of each payment in items
+	// Each payment costs as much as a refused one until it has its vote.
+	if err := n.budgets.Submit.Wait(ctx, from, len(items)*quota.CostRefusal); err != nil {
+		return nil, err
+	}
 	parsed, errs := n.verify.payments(items)
 	for i, p := range parsed {
 		switch {
@@ -76,6 +81,8 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 		code := ""
 		if r := results[i].Reject; r != nil {
 			code = string(r.Code)
+		} else {
+			n.budgets.Submit.Charge(from, quota.CostItem-quota.CostRefusal)
 		}
 		n.metrics.submitItems.WithLabelValues(code).Inc()
 	}

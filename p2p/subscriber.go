@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/fair"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
@@ -16,6 +17,7 @@ import (
 // concurrent use.
 type subscriber struct {
 	peer     PeerID
+	source   fair.Source
 	metrics  *metrics
 	accounts map[common.Address]struct{} // guarded by subscriberSet.mu
 	relay    bool                        // it has requested all validators' votes; guarded by subscriberSet.mu
@@ -26,8 +28,9 @@ type subscriber struct {
 
 	mu           sync.Mutex // guards the fields below
 	queue        []update
-	payments     int // number of payments that the queued updates refer to
-	bytes        int // approximate encoded size
+	payments     int        // number of payments that the queued updates refer to
+	bytes        int        // approximate encoded size
+	queues       *fair.Pool // holds the bytes beyond reservedQueue; set when the subscriber is added
 	missed       uint64
 	accountCount int
 	mustConfirm  bool // accountCount has not been sent yet
@@ -88,7 +91,7 @@ func (w *subscriber) enqueue(news ...update) {
 		bytes += news[i].bytes
 	}
 	w.mu.Lock()
-	if w.payments+payments > maxQueued || w.bytes+bytes > maxQueuedBytes {
+	if w.payments+payments > maxQueued || w.bytes+bytes > maxQueuedBytes || !w.resize(w.bytes+bytes) {
 		w.missed += uint64(payments)
 		w.mu.Unlock()
 		w.metrics.dropPayment.Add(float64(payments))
@@ -96,9 +99,28 @@ func (w *subscriber) enqueue(news ...update) {
 	}
 	w.queue = append(w.queue, news...)
 	w.payments += payments
-	w.bytes += bytes
 	w.mu.Unlock()
 	w.wake.Notify()
+}
+
+// resize sets the size of the queue, or reports false if the source's share forbids that. The caller holds mu.
+func (w *subscriber) resize(bytes int) bool {
+	if more := max(bytes, reservedQueue) - max(w.bytes, reservedQueue); more < 0 {
+		w.queues.Release(w.source, -more)
+	} else if more > 0 && !w.queues.Take(w.source, more) {
+		return false
+	}
+	w.bytes = bytes
+	return true
+}
+
+// end drops the queue of a subscriber that has been removed.
+func (w *subscriber) end() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.resize(0)
+	w.queue, w.queues = nil, fair.NewPool(0, 0) // a late update takes nothing from the shared pool
+	close(w.ended)
 }
 
 // write sends the queued updates until ctx ends, the subscriber is removed or a write fails. Updates that arrive during
@@ -133,9 +155,9 @@ func (w *subscriber) take() (*newsParts, bool) {
 	for n < len(w.queue) && size+w.queue[n].bytes <= wire.Follow.MaxResponse-proofBytes {
 		size += w.queue[n].bytes
 		w.payments -= w.queue[n].payments
-		w.bytes -= w.queue[n].bytes
 		n++
 	}
+	w.resize(w.bytes - (size - proofBytes))
 	taken := w.queue[:n:n]
 	if w.queue = w.queue[n:]; len(w.queue) == 0 {
 		w.queue = nil // releases the backing array

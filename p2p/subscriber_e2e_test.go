@@ -4,9 +4,12 @@ package p2p
 
 import (
 	"encoding/binary"
+	"net/netip"
 	"testing"
 
 	"github.com/ethereum/go-ethereum/common"
+
+	"github.com/allegro-p2p/allegro/internal/fair"
 )
 
 // accountsFrom returns n consecutive accounts, starting at first.
@@ -38,10 +41,13 @@ func TestFollowedAccountsAreBounded(t *testing.T) {
 			t.Fatalf("a subscriber has %d confirmed accounts, want %d", n, maxAccounts)
 		}
 	}
+	rest := newSubscriber("rest", f.metrics)
+	f.add(rest, accountsFrom(0, maxAccounts), false)
+	all = append(all, rest)
 	late := newSubscriber("late", f.metrics)
 	f.add(late, accountsFrom(0, 10), false)
-	if n := confirmed(late); n != 0 {
-		t.Errorf("%d accounts over the limit are accepted", n)
+	if n := confirmed(late); n != reservedAccounts {
+		t.Errorf("%d accounts are accepted at the limit, want the reserve of %d", n, reservedAccounts)
 	}
 	f.remove(all[0])
 	f.remove(all[0])
@@ -63,5 +69,17 @@ func TestFollowedAccountsAreBounded(t *testing.T) {
 	}
 	if len(f.byAccount)+len(f.byPeer)+f.accounts+int(f.relaying.Load()) != 0 {
 		t.Errorf("%d accounts of %d peers are left, %d counted, %d relaying", len(f.byAccount), len(f.byPeer), f.accounts, f.relaying.Load())
+	}
+}
+
+func TestOneAddressFollowsOnlyItsShare(t *testing.T) {
+	f := newSubscriberSet(must(newMetrics(nil, RoleValidator, "test")), nil)
+	for i := range 3 {
+		w := newSubscriber(PeerID(rune('a'+i)), f.metrics)
+		w.source = fair.SourceOf(netip.MustParseAddr("192.0.2.1"))
+		f.add(w, accountsFrom(0, maxAccounts), false)
+	}
+	if want := maxSourceAccounts + 3*reservedAccounts; f.accounts != want {
+		t.Errorf("three peers of one address follow %d accounts, want %d", f.accounts, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/fair"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -14,9 +15,18 @@ const (
 	// about 100 MiB.
 	maxAccounts      = 65_536
 	maxTotalAccounts = 1_048_576
+	// maxSourceAccounts is the share of one IP address.
+	maxSourceAccounts = 2 * maxAccounts
+	// reservedAccounts of each subscriber count toward neither of those totals, so that no party can lock out ordinary wallets.
+	// The limit on connections bounds them.
+	reservedAccounts = 8
 	// maxQueued and maxQueuedBytes limit one subscriber's queue to a few seconds of a busy shop's payments.
 	maxQueued      = 16_384
 	maxQueuedBytes = 4 << 20
+	// reservedQueue bytes of each queue do not count toward the limits for its address and for all subscribers.
+	reservedQueue = 16 << 10
+	// maxSourceFollowers limits the subscribers of one account at one IP address, because each gets a copy of every update.
+	maxSourceFollowers = 16
 	// maxEarlyVotes limits the buffered votes whose payments have not arrived yet.
 	maxEarlyVotes = 8192
 )
@@ -26,6 +36,8 @@ const (
 type subscriberSet struct {
 	metrics  *metrics
 	held     fastpay.Memory // if nil, other validators' votes are not relayed
+	pool     *fair.Pool     // of the accounts beyond reservedAccounts
+	queues   *fair.Pool     // of the queued bytes beyond reservedQueue
 	relaying atomic.Int64   // number of subscribers that have requested all validators' votes
 
 	mu        sync.RWMutex // guards the fields below and each subscriber's accounts
@@ -41,6 +53,7 @@ type subscriberSet struct {
 func newSubscriberSet(m *metrics, held fastpay.Memory) *subscriberSet {
 	return &subscriberSet{
 		metrics: m, held: held, byAccount: make(map[common.Address][]*subscriber), byPeer: make(map[PeerID]*subscriber),
+		pool: fair.NewPool(maxTotalAccounts, maxSourceAccounts), queues: fair.NewPool(32*maxQueuedBytes, 4*maxQueuedBytes),
 		early: make(map[fastpay.ID][]*fastpay.Excerpt),
 	}
 }
@@ -50,18 +63,23 @@ func newSubscriberSet(m *metrics, held fastpay.Memory) *subscriberSet {
 func (f *subscriberSet) add(w *subscriber, accounts []common.Address, relay bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	select {
+	case <-w.ended:
+		return // a newer stream has replaced it, and its accounts have been released
+	default:
+	}
 	if older := f.byPeer[w.peer]; older != w {
 		if older != nil {
 			f.removeLocked(older)
 		}
-		f.byPeer[w.peer] = w
+		f.byPeer[w.peer], w.queues = w, f.queues
 		f.metrics.subscribers.Inc()
 	}
 	for _, a := range accounts {
 		if _, in := w.accounts[a]; in {
 			continue
 		}
-		if len(w.accounts) == maxAccounts || f.accounts == maxTotalAccounts {
+		if len(w.accounts) == maxAccounts || f.crowded(a, w.source) || len(w.accounts) >= reservedAccounts && !f.pool.Take(w.source, 1) {
 			f.metrics.dropAccount.Inc()
 			continue
 		}
@@ -81,6 +99,17 @@ func (f *subscriberSet) add(w *subscriber, accounts []common.Address, relay bool
 	w.confirm(len(w.accounts))
 }
 
+// crowded reports whether a source has used up its subscriptions of an account. The caller holds mu.
+func (f *subscriberSet) crowded(account common.Address, source fair.Source) bool {
+	n := 0
+	for _, w := range f.byAccount[account] {
+		if w.source == source {
+			n++
+		}
+	}
+	return source != fair.Local && n >= maxSourceFollowers
+}
+
 // remove unregisters a subscriber. It is idempotent.
 func (f *subscriberSet) remove(w *subscriber) {
 	f.mu.Lock()
@@ -97,13 +126,14 @@ func (f *subscriberSet) removeLocked(w *subscriber) {
 		}
 	}
 	f.accounts -= len(w.accounts)
+	f.pool.Release(w.source, max(len(w.accounts)-reservedAccounts, 0))
 	if w.relay {
 		f.relaying.Add(-1)
 	}
 	delete(f.byPeer, w.peer)
 	f.metrics.subscribers.Dec()
 	f.metrics.accounts.Set(float64(f.accounts))
-	close(w.ended)
+	w.end()
 }
 
 // selection is the part of a vote batch that one subscriber receives.

@@ -70,7 +70,7 @@ func (n *Node) Successors(ctx context.Context, from PeerID, req SuccessionReques
 
 func (n *Node) successionsService() *wire.Service {
 	return &wire.Service{
-		Protocol: wire.Succession, Limiter: successionRate.limiter(), Timeout: successionTimeout,
+		Protocol: wire.Succession, Limiter: n.limiter("succession", successionRate), Timeout: successionTimeout,
 		Accept: func(_ PeerID, request []byte) (wire.Job, error) {
 			var b successionRequestBody
 			if err := wire.Decode("succession request", request, &b); err != nil {

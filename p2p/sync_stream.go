@@ -2,8 +2,10 @@ package p2p
 
 import (
 	"context"
+	"crypto/ed25519"
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 )
 
@@ -18,7 +20,11 @@ func (n *Node) Sync(ctx context.Context, from PeerID, req SyncRequest) (SyncResp
 	}
 	n.metrics.syncItems.WithLabelValues(req.Kind.String()).Add(float64(len(resp.Items)))
 	n.metrics.syncDropped.Add(float64(resp.Dropped))
+	n.budgets.Fetch.Charge(from, resp.Dropped*quota.CostRefusal+len(resp.Names))
 	for i := range resp.Items {
+		if len(resp.Items[i].Certificates) == 0 {
+			n.budgets.Fetch.Charge(from, quota.CostRefusal)
+		}
 		n.subscribers.flushEarly(resp.Items[i].Tx)
 	}
 	return resp, nil
@@ -27,6 +33,9 @@ func (n *Node) Sync(ctx context.Context, from PeerID, req SyncRequest) (SyncResp
 func (n *Node) sync(ctx context.Context, from PeerID, req *SyncRequest) (SyncResponse, error) {
 	if err := req.check(); err != nil {
 		return SyncResponse{}, err
+	}
+	if !n.budgets.Fetch.Allow(from, 0) {
+		return SyncResponse{}, fmt.Errorf("%s has sent too many payments without votes: %w", from, ErrRateLimited)
 	}
 	data, err := wire.Sync.Call(ctx, n.host, from, n.cfg.Limits.SyncTimeout+req.Wait, req.encode())
 	if err != nil {
@@ -41,7 +50,7 @@ func (n *Node) sync(ctx context.Context, from PeerID, req *SyncRequest) (SyncRes
 
 func (n *Node) syncService() *wire.Service {
 	return &wire.Service{
-		Protocol: wire.Sync, Limiter: n.cfg.Limits.SyncRate.limiter(), Timeout: n.cfg.Limits.SyncTimeout,
+		Protocol: wire.Sync, Limiter: n.limiter("sync", n.cfg.Limits.SyncRate), Timeout: n.cfg.Limits.SyncTimeout,
 		Accept: func(from PeerID, request []byte) (wire.Job, error) {
 			req, err := decodeSyncRequest(request)
 			if err != nil {
@@ -56,7 +65,13 @@ func (n *Node) syncService() *wire.Service {
 }
 
 func (n *Node) answerSync(ctx context.Context, from PeerID, req SyncRequest) ([]byte, error) {
+	// The deposit keeps concurrent requests from all starting before any has been charged.
+	deposit := max(req.maxItems()*5*quota.CostItem, req.Limit/namesPerCost)
+	if err := n.budgets.Sync.Wait(ctx, from, deposit+len(req.IDs)+len(req.Accounts)); err != nil {
+		return nil, err
+	}
 	resp, err := n.cfg.Responder.Sync(ctx, from, req)
+	n.budgets.Sync.Charge(from, resp.cost()-deposit)
 	if err != nil {
 		return nil, err
 	}
@@ -64,4 +79,21 @@ func (n *Node) answerSync(ctx context.Context, from PeerID, req SyncRequest) ([]
 		return nil, fmt.Errorf("sync responder returned %d digests, expected %d", len(resp.Digests), SyncBuckets)
 	}
 	return resp.encode()
+}
+
+// namesPerCost is the number of names that cost one unit.
+const namesPerCost = 4
+
+// cost estimates the work of building a response. A certificate's proof requires the Merkle tree of its whole batch.
+func (r *SyncResponse) cost() int {
+	cost, batches := len(r.Names)/namesPerCost, make(map[[ed25519.SignatureSize]byte]bool)
+	for _, item := range r.Items {
+		cost += quota.CostItem * (1 + len(item.Certificates))
+		for _, c := range item.Certificates {
+			if _, votes, _, signature := c.Proof(); !batches[signature] {
+				cost, batches[signature] = cost+int(votes), true
+			}
+		}
+	}
+	return cost
 }

@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -26,6 +27,9 @@ func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.Va
 			g.tails.publish(func() Heard { return newHeard(r.committee, kind, from, msg, time.Now(), true, nil) })
 			return pubsub.ValidationAccept
 		}
+		if !g.budget.Allow(from, 0) {
+			return pubsub.ValidationIgnore // it was queued before the debt arose
+		}
 		began := time.Now()
 		origin, err := g.check(r.committee, kind, from, msg.GetData())
 		m.Validation.Observe(time.Since(began).Seconds())
@@ -40,6 +44,7 @@ func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.Va
 			}
 			return pubsub.ValidationAccept
 		}
+		g.budget.Charge(from, gossip.Cost(len(msg.GetData()), err))
 		if code := fastpay.Classify(err).Code; code != "" {
 			g.metrics.gossip.Rejected.WithLabelValues(kind.String(), string(code)).Inc()
 		}
@@ -141,7 +146,13 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 			errs[i], results = results[0], results[1:]
 		}
 	}
-	return gossip.Worst(errs)
+	worst := gossip.Worst(errs)
+	for _, err := range errs {
+		if worst == nil && err != nil && !errors.Is(err, fastpay.ErrKnown) {
+			g.budget.Charge(from, 1) // one new payment must not make the others free
+		}
+	}
+	return worst
 }
 
 // deliver passes payments to the sink and returns one result per payment.

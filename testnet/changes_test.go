@@ -138,6 +138,7 @@ var changes = map[string]change{
 	"allegro_gossip_drop_total":        {overloading, "C"},
 	"allegro_gossip_rpc_dropped_total": {overloading, "C"},
 
+	"allegro_throttled_total":           {crowding, "V"},
 	"allegro_connections_refused_total": {crowding, "V"},
 
 	"allegro_chain_node":                {failingOver, chainClient},

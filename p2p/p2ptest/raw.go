@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
@@ -21,8 +22,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
+	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	webrtc "github.com/libp2p/go-libp2p/p2p/transport/webrtc"
 	"github.com/libp2p/go-libp2p/p2p/transport/websocket"
+	"github.com/multiformats/go-multiaddr"
 )
 
 // Raw is a peer that answers hellos as a client and can send arbitrary bytes, including those that a [p2p.Node] refuses
@@ -59,6 +62,12 @@ func NewSecureBrowser(name string, digest, committee common.Hash, roots *x509.Ce
 	return newRaw(name, digest, committee, []libp2p.Option{
 		libp2p.Transport(websocket.New, websocket.WithTLSClientConfig(&tls.Config{RootCAs: roots})), libp2p.NoListenAddrs,
 	})
+}
+
+// NewRawTCP starts a Raw on real sockets that only dials, with the given dialer.
+func NewRawTCP(name string, digest, committee common.Hash, dialer *net.Dialer) (*Raw, error) {
+	dial := tcp.WithDialerForAddr(func(multiaddr.Multiaddr) (tcp.ContextDialer, error) { return dialer, nil })
+	return newRaw(name, digest, committee, []libp2p.Option{libp2p.Transport(tcp.NewTCPTransport, dial), libp2p.NoListenAddrs})
 }
 
 func newRaw(name string, digest, committee common.Hash, transports []libp2p.Option) (*Raw, error) {
@@ -154,6 +163,15 @@ func (r *Raw) Answer(id string, payload []byte) {
 // Request sends payload as one frame to a connected peer, and returns the payload of the response.
 func (r *Raw) Request(ctx context.Context, to p2p.PeerID, id string, payload []byte) ([]byte, error) {
 	return r.RequestBytes(ctx, to, id, frame(payload))
+}
+
+// Send is like [Raw.Request], but reads nothing and leaves the stream open until the peer is closed.
+func (r *Raw) Send(ctx context.Context, to p2p.PeerID, id string, payload []byte) error {
+	stream, err := r.host.NewStream(ctx, to, protocol.ID(id))
+	if err == nil {
+		_, err = stream.Write(frame(payload))
+	}
+	return err
 }
 
 // RequestBytes is [Raw.Request] for bytes that need not be a frame.

@@ -59,6 +59,7 @@ func (a *Assembly) Run(ctx context.Context, tasks ...func(context.Context) error
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return a.Node.Run(ctx) })
 	g.Go(func() error { return a.Replica.Run(ctx, a.Node) })
+	g.Go(func() error { return a.Replica.Audit(ctx, a.Node.Charge) })
 	for _, task := range tasks {
 		g.Go(func() error { return task(ctx) })
 	}

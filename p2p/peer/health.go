@@ -30,7 +30,7 @@ func (p *Peer) registerConditions(r Role) {
 		{"chain", w.chain}, {"backup", w.backup}, {"finality", w.finality}, {"history", w.history}, {"fork", w.fork}, {"clock", w.clock},
 		{"block-time", w.blockInterval},
 		{"term", w.term}, {"committee", w.committee}, {"quorum", w.quorum}, {"settling", w.settling}, {"unsettled", w.unsettled},
-		{"gossip", w.gossip}, {"store", w.store}, {"space", w.space},
+		{"gossip", w.gossip}, {"overload", w.overload}, {"store", w.store}, {"space", w.space},
 	} {
 		p.Health.Register(c.name, c.judge)
 	}
@@ -274,6 +274,14 @@ func (w *monitor) gossip(health.Severity) health.Finding {
 // Head, and final that of this peer's finalized block.
 func (w *monitor) silent(m *p2p.MemberInfo, lastHead, final uint64) bool {
 	return w.Now().Sub(m.Since) > w.headTimeout() && unixTime(final).Sub(unixTime(lastHead)) > w.headTimeout()
+}
+
+func (w *monitor) overload(health.Severity) health.Finding {
+	if input := w.role.Node().Overload(); input != "" {
+		return health.Bad(health.Degraded, "other senders are still served; if the sender is yours, add it to p2p.peers",
+			"a sender exceeds its limits: this peer is throttling its %s traffic", input)
+	}
+	return health.Good("no sender keeps exceeding its limits")
 }
 
 func (w *monitor) store(health.Severity) health.Finding {

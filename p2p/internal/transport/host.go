@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	logging "github.com/ipfs/go-log/v2"
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -42,6 +43,7 @@ type Config struct {
 	ConnLow, ConnHigh           int
 	ConnGrace                   time.Duration
 	Refused                     prometheus.Counter // counts connections refused at the limit
+	Guard                       *quota.Guard       // NewHost sets its Peers
 }
 
 // NewHost returns a host that does not listen yet. A peer that connected before pubsub and the stream handlers exist
@@ -99,15 +101,17 @@ func NewHost(cfg *Config) (host.Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("p2p: connection manager: %w", err)
 	}
-	manager := &slots{BasicConnMgr: basic, refused: cfg.Refused, reserved: make(map[peer.ID]struct{})}
+	manager := &slots{BasicConnMgr: basic, guard: cfg.Guard, refused: cfg.Refused, reserved: make(map[peer.ID]struct{})}
 	resources, err := NewResourceManager(cfg.ConnHigh, cfg.Registerer == nil)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("p2p: resource manager: %w", err), manager.Close())
 	}
+	resources = newShares(resources, cfg.Guard, cfg.ConnHigh)
 	h, err := libp2p.New(append(opts, libp2p.ConnectionManager(manager), libp2p.ConnectionGater(manager), libp2p.ResourceManager(resources))...)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("p2p: building host: %w", err), manager.Close(), resources.Close())
 	}
+	cfg.Guard.Peers = hostPeers{h}
 	return h, nil
 }
 

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"math"
 	"net/netip"
 	"time"
 
@@ -46,7 +47,7 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 	limits := rcmgr.PartialLimitConfig{
 		System: all(conns),
 		// Limit connections that are still in their handshake, so that they leave capacity for validators.
-		Transient:    all(max(conns/4, 64)),
+		Transient:    all(max(conns/4, 2*ConnsPerIP)),
 		Service:      make(map[string]rcmgr.ResourceLimits),
 		ServicePeer:  make(map[string]rcmgr.ResourceLimits),
 		Protocol:     make(map[protocol.ID]rcmgr.ResourceLimits),
@@ -54,7 +55,7 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 	}
 	// libp2p counts a stream in the scopes of both its service and its protocol, so both get the same limits.
 	for _, p := range wire.Protocols {
-		total, perPeer := service(max(p.Streams, connHigh), p.Memory), service(p.PeerStreams, p.PeerMemory)
+		total, perPeer := service(max(p.Streams, connHigh+p.Streams/4), p.Memory), service(p.PeerStreams, p.PeerMemory)
 		limits.Service[p.Service], limits.ServicePeer[p.Service] = total, perPeer
 		limits.Protocol[p.ID], limits.ProtocolPeer[p.ID] = total, perPeer
 	}
@@ -65,11 +66,12 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 	for _, id := range append([]protocol.ID{identify.ID, identify.IDPush, ping.ID}, gossip.Protocols...) {
 		limits.Protocol[id] = each
 	}
-	perIP := max(ConnsPerIP, connHigh/IPShare)
+	perIP := connsPerIP(connHigh)
 	opts := []rcmgr.Option{
 		rcmgr.WithLimitPerSubnet(
 			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 32, ConnCount: perIP}},
 			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 56, ConnCount: perIP}}),
+		rcmgr.WithNetworkPrefixLimit([]rcmgr.NetworkPrefixLimit{{Network: localhost, ConnCount: math.MaxInt}}, nil),
 		rcmgr.WithConnRateLimiters(connRateLimiter(perIP)),
 	}
 	if noMetrics {
@@ -78,13 +80,18 @@ func NewResourceManager(connHigh int, noMetrics bool) (network.ResourceManager, 
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limits.Build(autoScaled())), opts...)
 }
 
-// connRateLimiter lets one IP address open perIP connections at once and as many again per minute. Loopback is not
+func connsPerIP(connHigh int) int { return max(ConnsPerIP, connHigh/IPShare) }
+
+// localhost is exempt from the limits per address. Other loopback addresses are not, so they can simulate strangers.
+var localhost = netip.MustParsePrefix("127.0.0.1/32")
+
+// connRateLimiter lets one IP address open perIP connections at once and as many again per minute. Localhost is not
 // limited.
 func connRateLimiter(perIP int) *connrate.Limiter {
 	limit := connrate.Limit{RPS: float64(perIP) / 60, Burst: perIP}
 	return &connrate.Limiter{
 		NetworkPrefixLimits: []connrate.PrefixLimit{
-			{Prefix: netip.MustParsePrefix("127.0.0.0/8")},
+			{Prefix: localhost},
 			{Prefix: netip.MustParsePrefix("::1/128")},
 		},
 		SubnetRateLimiter: connrate.SubnetLimiter{

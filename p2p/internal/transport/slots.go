@@ -3,6 +3,8 @@ package transport
 import (
 	"sync"
 
+	"github.com/allegro-p2p/allegro/internal/memory"
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/libp2p/go-libp2p/core/control"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -23,12 +25,13 @@ const (
 // many as fit into an eighth of the memory, whichever is less.
 var Capacity = sync.OnceValue(func() int {
 	machine := autoScaled().ToPartialLimitConfig().System
-	return max(minConns, min(int(machine.FD), int(machine.Memory/ConnMemory)))
+	return max(minConns, min(int(machine.FD), int(min(int64(machine.Memory), memory.Available()/8)/ConnMemory)))
 })
 
 // slots is a connection manager and gater that reserves connection slots for validators and configured peers.
 type slots struct {
 	*connmgr.BasicConnMgr
+	guard   *quota.Guard
 	refused prometheus.Counter // counts connections refused at the limit
 
 	mu       sync.Mutex
@@ -68,6 +71,7 @@ func (p *slots) InterceptSecured(dir network.Direction, id peer.ID, _ network.Co
 		return true
 	}
 	p.refused.Inc()
+	p.guard.Throttled("connection")
 	return false
 }
 

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/task"
 	logging "github.com/ipfs/go-log/v2"
 	"github.com/libp2p/go-libp2p/core/host"
@@ -20,7 +21,7 @@ var log = logging.Logger("allegro/p2p")
 // Service is the serving side of a stream protocol.
 type Service struct {
 	Protocol *Protocol
-	Limiter  *Limiter
+	Limiter  *quota.Budget // counts requests
 	Timeout  time.Duration // to read, handle and write, in addition to Job.Wait
 	// Accept decodes a request. An error that wraps ErrMalformed is the peer's fault.
 	Accept func(from peer.ID, request []byte) (Job, error)
@@ -70,7 +71,7 @@ func (s *Server) Serve(ctx context.Context, svc *Service) {
 
 // Errors of the serving side, which [ResetCode] maps to reset codes.
 var (
-	errRateLimited   = errors.New("too many requests")
+	errRateLimited   = quota.ErrExceeded
 	ErrResourceLimit = errors.New("resource limit exceeded")
 	// ErrNewerKind means that a request is of a kind that a later version has added.
 	ErrNewerKind = errors.New("unknown kind of request")
@@ -89,7 +90,7 @@ func (s *Server) handle(ctx context.Context, svc *Service, stream network.Stream
 		}
 	}()
 	from := stream.Conn().RemotePeer()
-	if !svc.Limiter.Allow(from) {
+	if !svc.Limiter.Allow(from, 1) {
 		return kind, errRateLimited
 	}
 	scope := stream.Scope()
