@@ -21,7 +21,10 @@ type request struct {
 	tx       *fastpay.Tx
 	reply    chan<- p2p.SubmitResult // buffered for the result; nil if no caller waits
 	received time.Time               // zero for a retry
+	from     p2p.PeerID              // the peer that gossiped it, which is charged if it is worthless; may be empty
 }
+
+func (r *request) isRetry() bool { return r.reply == nil && r.received.IsZero() }
 
 // engine decides on payments. Its goroutine owns the ledgers, the pinned snapshot and the pool. It uses the Board only
 // under the replica's lock.
@@ -51,6 +54,7 @@ type engine struct {
 	snap     *fastpay.Snapshot // nil until the first finalized block
 	header   tempo.Header      // of snap's block
 	seen     time.Time         // when this process first saw it
+	steps    []step            // that lead to snap, for the reads in progress
 	pool     *pool
 	parked   map[readKey][]request // waiting for a read of the pinned block
 	signing  map[fastpay.ID][]chan<- p2p.SubmitResult
@@ -60,6 +64,7 @@ type engine struct {
 	refusals []p2p.Refusal      // of the current batch of decisions, for the payers
 
 	sendRefusals func([]p2p.Refusal)
+	charge       func(p2p.PeerID) // see [p2p.Node.Charge]
 }
 
 // seatState is a seat with its ledger.
@@ -193,6 +198,7 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 		}
 		return false
 	}
+	e.pool.setDormant(req.tx, false)
 	if err := e.mayDecide(seat); err != nil {
 		e.refuse(req, err)
 		return false
@@ -212,8 +218,13 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 		e.park(req, seat.committee, e.keysOf(need))
 		return false
 	case err != nil:
-		noteRefusal(b, id, seat.index, fastpay.RejectOf(err))
+		reject, penniless := fastpay.RejectOf(err), b.Penniless(req.tx, e.snap)
+		if req.from != "" && (penniless || !reject.Retryable) {
+			e.charge(req.from)
+		}
+		noteRefusal(b, id, seat.index, reject)
 		e.refuse(req, err)
+		e.pool.setDormant(req.tx, penniless)
 		return false
 	}
 	switch err := e.settler.Admit(seat.committee, promise, e.now()); {
@@ -367,12 +378,15 @@ func (e *engine) pin(u tempo.Update) {
 		e.snap = fastpay.NewSnapshot(block)
 	} else {
 		e.snap = e.snap.Follow(e.cfg.Rules, block, u.Progress())
+		e.keepStep(step{e.header, u.Finalized, u.Progress()})
+		e.pool.wake(u.Touched, block.Time)
 		e.forget(u.FinalOutcomes)
 	}
 	e.header, e.seen = u.Finalized, u.FinalizedSeen
 	e.metrics.pinned.Set(float64(e.header.Number))
 	e.replica.Read(e.settler.FollowBoard) // the block may have released reservations
 	e.retry(e.pool.all())
+	e.metrics.pool.Set(float64(e.pool.len()))
 }
 
 // forget drops the promises for slots that finalized blocks have used.

@@ -118,6 +118,7 @@ func (w *fixture) validator(store *replica.Store) *Validator {
 
 // fakeChain is a chain node with a set of headers. Its follower reports nothing.
 type fakeChain struct {
+	broke   bool // no account has money
 	headers map[uint64]tempo.Header
 	err     error // of every request
 
@@ -140,6 +141,9 @@ func (c *fakeChain) HeaderByNumber(_ context.Context, number uint64) (tempo.Head
 }
 
 func (c *fakeChain) Account(context.Context, tempo.Header, common.Address, common.Address, uint256.Int) (tempo.Account, error) {
+	if c.broke {
+		return tempo.Account{}, c.err
+	}
 	return tempo.Account{Balance: *uint256.NewInt(100)}, c.err
 }
 

@@ -42,7 +42,7 @@ func (v *Validator) enqueue(p fastpay.Payment, reply *chan p2p.SubmitResult) err
 	}
 	answer := make(chan p2p.SubmitResult, 1)
 	select {
-	case v.engine.requests <- request{p.Tx, answer, v.cfg.Now()}:
+	case v.engine.requests <- request{tx: p.Tx, reply: answer, received: v.cfg.Now()}:
 		*reply = answer
 		return nil
 	default:
@@ -64,7 +64,7 @@ func (v *Validator) GossipPayments(from p2p.PeerID, payments []fastpay.Payment) 
 			continue
 		}
 		select {
-		case v.engine.requests <- request{tx: p.Tx, received: now}:
+		case v.engine.requests <- request{tx: p.Tx, received: now, from: from}:
 		default:
 			// The payment is on the Board and is forwarded. Its payer will submit it again.
 			v.metrics.dropped.WithLabelValues("intake").Inc()

@@ -1,9 +1,11 @@
 package validator
 
 import (
+	"cmp"
 	"container/list"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -11,11 +13,12 @@ import (
 const maxPoolLane = 2 * fastpay.MaxDepth
 
 // pool keeps temporarily refused payments, indexed by the events that may make them valid. When it is full, the oldest
-// payment is evicted. It is not safe for concurrent use.
+// dormant payment is evicted, or else the oldest of all. It is not safe for concurrent use.
 type pool struct {
 	limit    int
 	items    map[fastpay.ID]*list.Element // of *fastpay.Tx
-	order    *list.List
+	order    *list.List                   // retried at each block
+	dormant  *list.List                   // retried at a block only if it changes the payer's account
 	byLane   map[common.Hash]map[fastpay.ID]struct{}
 	byParent map[fastpay.ID]map[fastpay.ID]struct{}
 }
@@ -25,6 +28,7 @@ func newPool(limit int) *pool {
 		limit:    limit,
 		items:    make(map[fastpay.ID]*list.Element),
 		order:    list.New(),
+		dormant:  list.New(),
 		byLane:   make(map[common.Hash]map[fastpay.ID]struct{}),
 		byParent: make(map[fastpay.ID]map[fastpay.ID]struct{}),
 	}
@@ -39,7 +43,7 @@ func (p *pool) add(tx *fastpay.Tx) (dropped bool) {
 		return true
 	}
 	if len(p.items) >= p.limit {
-		p.remove(p.order.Front().Value.(*fastpay.Tx))
+		p.remove(cmp.Or(p.dormant.Front(), p.order.Front()).Value.(*fastpay.Tx))
 		dropped = true
 	}
 	p.items[tx.ID()] = p.order.PushBack(tx)
@@ -55,7 +59,8 @@ func (p *pool) remove(tx *fastpay.Tx) {
 	if !ok {
 		return
 	}
-	p.order.Remove(e)
+	p.order.Remove(e) // a list ignores the elements of another
+	p.dormant.Remove(e)
 	delete(p.items, tx.ID())
 	unlink(p.byLane, tx.LaneID(), tx.ID())
 	for _, parent := range tx.Envelope().Parents {
@@ -63,9 +68,38 @@ func (p *pool) remove(tx *fastpay.Tx) {
 	}
 }
 
-// all returns every payment, the oldest first.
+// setDormant moves a payment, if it is pooled, to the dormant or the active ones.
+func (p *pool) setDormant(tx *fastpay.Tx, dormant bool) {
+	from, to := p.dormant, p.order
+	if dormant {
+		from, to = to, from
+	}
+	if e, before := p.items[tx.ID()], from.Len(); e != nil {
+		if from.Remove(e); from.Len() < before {
+			p.items[tx.ID()] = to.PushBack(tx)
+		}
+	}
+}
+
+// wake activates the dormant payments of some accounts, and drops those that have expired at a chain time.
+func (p *pool) wake(accounts []common.Address, now uint64) {
+	if p.dormant.Len() == 0 {
+		return
+	}
+	changed := tx76.NewAccounts(accounts...)
+	for e := p.dormant.Front(); e != nil; {
+		tx := e.Value.(*fastpay.Tx)
+		if e = e.Next(); tx.Envelope().ValidBefore <= now {
+			p.remove(tx)
+		} else if changed.Has(tx.Sender()) {
+			p.setDormant(tx, false)
+		}
+	}
+}
+
+// all returns the payments that are not dormant, the oldest first.
 func (p *pool) all() []*fastpay.Tx {
-	out := make([]*fastpay.Tx, 0, len(p.items))
+	out := make([]*fastpay.Tx, 0, p.order.Len())
 	for e := p.order.Front(); e != nil; e = e.Next() {
 		out = append(out, e.Value.(*fastpay.Tx))
 	}

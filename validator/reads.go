@@ -31,10 +31,20 @@ type readResult struct {
 	err     error // from the node
 }
 
-// keysOf returns the reads that a decision needs at the pinned block.
+// maxEagerReads is the number of reads in progress up to which a policy is read together with the lanes. A policy takes a
+// request of its own, which is wasted if the lane turns out to have no money.
+const maxEagerReads = 16
+
+// retryShare leaves all but 1/retryShare of the queue of reads to new requests.
+const retryShare = 8
+
+// keysOf returns the next reads that a decision needs at the pinned block.
 func (e *engine) keysOf(need *fastpay.NeedError) (keys []readKey) {
 	for _, lane := range need.Lanes {
 		keys = append(keys, readKey{block: e.header, lane: lane})
+	}
+	if len(keys) > 0 && len(e.parked) > maxEagerReads {
+		return keys
 	}
 	for _, t := range need.Transfers {
 		keys = append(keys, readKey{block: e.header, transfer: t})
@@ -44,7 +54,7 @@ func (e *engine) keysOf(need *fastpay.NeedError) (keys []readKey) {
 
 // park holds a request until the chain state for its decision has been read.
 func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
-	if e.full() {
+	if e.full() || req.isRetry() && len(e.reads) > cap(e.reads)/retryShare {
 		e.refuse(req, fastpay.ErrBusy)
 		return
 	}
@@ -70,10 +80,10 @@ func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
 	}
 }
 
-// takeReads stores the results of reads, and decides on the requests that waited for them.
+// takeReads stores the results of reads at one block, and decides on the requests that waited for them.
 func (e *engine) takeReads(found []readResult) {
 	var ready []request
-	lanes := found[:0:0]
+	lanes, read := found[:0:0], fastpay.NewSnapshot(fastpay.Block(found[0].key.block))
 	for _, res := range found {
 		waiting := e.parked[res.key]
 		delete(e.parked, res.key)
@@ -89,16 +99,17 @@ func (e *engine) takeReads(found []readResult) {
 			}
 			continue
 		}
-		ready = append(ready, waiting...) // if a newer block is pinned, the request is parked again
+		ready = append(ready, waiting...) // if a newer block has invalidated the result, the request is parked again
 		switch {
-		case res.key.block != e.header || res.key.sponsor:
+		case res.key.sponsor:
 		case res.key.lane != (fastpay.Lane{}):
-			e.snap.SetAccount(res.key.lane, res.account)
+			read.SetAccount(res.key.lane, res.account)
 			lanes = append(lanes, res)
 		default:
-			e.snap.SetPolicy(res.key.transfer, res.refusal)
+			read.SetPolicy(res.key.transfer, res.refusal)
 		}
 	}
+	e.mergeReads(read)
 	e.noteLanes(lanes)
 	if len(ready) > 0 {
 		e.decide(ready)

@@ -129,7 +129,7 @@ func New(cfg Config) (*Validator, error) {
 		return nil, err
 	}
 	v.node = v.assembly.Node
-	v.engine.sendRefusals = v.node.TellRefusals
+	v.engine.sendRefusals, v.engine.charge = v.node.TellRefusals, v.node.Charge
 	v.publisher = &publisher{
 		signed: make(chan signedBatch, maxUnpublished), now: cfg.Now,
 		sign: v.signBatch, failed: v.halt.set, gossip: v.node.PublishBatch,
