@@ -135,8 +135,8 @@ func overview() Dashboard {
 func equivocations(width int) Panel {
 	return Panel{
 		Title: "Equivocations", Kind: Stat, Unit: Number, Width: width,
-		Description: "Equivocations proven by evidence since the peers started. Should be 0.",
+		Description: "Equivocations of validators, proven by evidence since the peers started. Should be 0.",
 		Steps:       []Step{{0, Green}, {1, Red}},
-		Queries:     []Query{{Expr: by("max", series("allegro_equivocation_total")) + " or vector(0)"}},
+		Queries:     []Query{{Expr: by("max", series("allegro_equivocation_total", `kind="validator"`)) + " or vector(0)"}},
 	}
 }

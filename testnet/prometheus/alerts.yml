@@ -97,9 +97,9 @@ groups:
           summary: "{{ $labels.instance }} receives no new blocks: its chain node is unreachable or has halted."
           runbook: docs/runbook.md#no-new-blocks
 
-      # Evidence is permanent, so this fires until the peer restarts.
+      # Evidence is permanent, so this fires until the peer restarts. Anybody can equivocate as a payer, which harms nobody else.
       - alert: AllegroEquivocation
-        expr: allegro_equivocation_total > 0
+        expr: allegro_equivocation_total{kind="validator"} > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} holds proof that a {{ $labels.kind }}{{ with $labels.validator }} (index {{ . }}){{ end }} signed two conflicting messages."
@@ -166,7 +166,7 @@ groups:
           summary: "Validator {{ $labels.instance }} spends more on gas than it earns in fees."
           runbook: docs/runbook.md#a-validator-loses-money
 
-      # All other conditions.
+      # All other conditions, except overload, which any stranger can cause.
       - alert: AllegroDown
         expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor|unsettled|income|backlog", severity="down"} == 1
         for: 15s
@@ -176,7 +176,7 @@ groups:
           runbook: docs/runbook.md#any-other-condition
 
       - alert: AllegroDegraded
-        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor|unsettled|income|backlog", severity="degraded"} == 1
+        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor|unsettled|income|backlog|overload", severity="degraded"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -247,10 +247,6 @@ tests:
       - alertname: AllegroEquivocation
         eval_time: 10m # still firing
         exp_alerts:
-          - exp_labels: {severity: critical, instance: olivia, kind: payer}
-            exp_annotations:
-              summary: "olivia holds proof that a payer signed two conflicting messages."
-              runbook: docs/runbook.md#two-payments-for-one-slot
           - exp_labels: {severity: critical, instance: olivia, kind: validator, validator: 2}
             exp_annotations:
               summary: "olivia holds proof that a validator (index 2) signed two conflicting messages."

@@ -26,7 +26,7 @@ var All = []vital{
 	{"invalid batches of votes", total("allegro_cert_invalid_total"), unitCount, above(ofValue, 0), above(ofRate, 0)},
 	{"vote verification", histogram{name: "allegro_cert_verify_seconds"}, unitSeconds, above(ofTail, 0.01), above(ofTail, 0.05)},
 	{"vote journal sync", histogram{name: "allegro_journal_sync_seconds"}, unitSeconds, above(ofTail, 0.05), above(ofTail, 0.25)},
-	{"equivocations", total("allegro_equivocation_total"), unitCount, nil, above(ofValue, 0)},
+	{"equivocations", total("allegro_equivocation_total").of("kind", "validator"), unitCount, nil, above(ofValue, 0)},
 	{"quorum margin", margin{of: "allegro_committee_reachable", over: "allegro_committee_threshold"}, unitWeight, nil, nil},
 	{"validator signs", gauge{"allegro_validator_signing"}, unitCount, nil, nil},
 	{"sponsor cannot pay", gauge{"allegro_settle_sponsor_dry"}, unitCount, nil, nil},
