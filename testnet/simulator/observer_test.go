@@ -6,6 +6,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	abuser "github.com/allegro-p2p/allegro/testnet/internal/flood"
 )
 
 // sighting is the state of a payment at a peer.
@@ -29,6 +30,9 @@ func (w *world) observe(h *host, b *boot) {
 		)
 		b.peer.Replica.Read(func(board *fastpay.Board) {
 			board.Changes(version, func(item fastpay.Item) {
+				if item.Tx().Recipient() == abuser.Payee && item.Votes() == 0 {
+					return // there are too many to track
+				}
 				s := sighting{tx: item.Tx(), committee: item.Committee(), votes: board.Certificates(item.ID()), stage: item.Stage()}
 				s.qc, _ = board.QC(item.ID()) // nil without one
 				sightings = append(sightings, s)

@@ -141,6 +141,7 @@ func newPlan(seed uint64) plan {
 	p.wallets[0].balance, p.aggregator = 20*dollar, d.chance(30)
 	p.length, p.pace = between[time.Duration](d, 15, 45)*time.Second, between[time.Duration](d, 1_000, 3_000)*time.Millisecond
 	p.addEvents(d)
+	p.addAbuse()
 	return p
 }
 

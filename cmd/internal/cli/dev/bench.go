@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,6 +38,7 @@ func BenchCommand() *cli.Command {
 			vaultFlag(),
 			&cli.BoolFlag{Name: "processes", Usage: "run each validator and the chain in a separate process"},
 			&cli.IntFlag{Name: "wallets", Usage: "connect `N` extra wallets to validator processes, and measure their cost and notification latency"},
+			&cli.StringFlag{Name: "flood", Usage: "measure 50 payments per second, or --rate, beside abuse of `KIND`: " + strings.Join(bench.FloodKinds(), ", ")},
 			&cli.BoolFlag{Name: "floor", Usage: "measure only the floor"},
 			&cli.BoolFlag{Name: "table", Usage: "measure the full table of performance targets (slow)"},
 			&cli.IntFlag{Name: "runs", Value: 5, Usage: "with --table or --fastpay: measure each row `N` times and report the median"},
@@ -79,7 +81,10 @@ func runBench(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	cfg.Report = bar.show
 	var doc *bench.Document
 	var crowd *bench.Crowd
+	var flood *bench.Flood
 	switch {
+	case cmd.IsSet("flood"):
+		flood, err = bench.MeasureFlood(ctx, cfg, cmd.String("flood"), load)
 	case cmd.IsSet("wallets"):
 		crowd, err = bench.MeasureCrowd(ctx, cfg, cmd.Int("wallets"), load)
 	case cmd.Bool("floor"):
@@ -109,6 +114,10 @@ func runBench(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	bar.clear()
 	switch out := cmd.Root().Writer; {
+	case flood != nil && asJSON:
+		return cli.WriteJSON(out, flood)
+	case flood != nil:
+		return printFlood(out, flood)
 	case crowd != nil && asJSON:
 		return cli.WriteJSON(out, crowd)
 	case crowd != nil:
@@ -145,7 +154,15 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	if cmd.IsSet("wallets") && cmd.String("output") == outputHTML {
 		return cfg, load, cli.Usagef("--wallets does not support html: use -o text or json")
 	}
-	if cmd.Bool("processes") || cmd.IsSet("wallets") {
+	if cmd.IsSet("flood") {
+		if err := checkFlood(cmd); err != nil {
+			return cfg, load, err
+		}
+		if !cmd.IsSet("rate") && !cmd.IsSet("in-flight") {
+			load.Rate = floodRate
+		}
+	}
+	if cmd.Bool("processes") || cmd.IsSet("wallets") || cmd.IsSet("flood") {
 		var err error
 		if cfg.Program, err = executable(); err != nil {
 			return cfg, load, err
@@ -155,4 +172,22 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 		return cfg, load, cli.Usage(err)
 	}
 	return cfg, load, nil
+}
+
+// floodRate is the default rate of honest payments beside a flood.
+const floodRate = 50
+
+func checkFlood(cmd *cli.Command) error {
+	if kind := cmd.String("flood"); !slices.Contains(bench.FloodKinds(), kind) {
+		return cli.Usagef("--flood %s: must be one of %s", kind, strings.Join(bench.FloodKinds(), ", "))
+	}
+	for _, other := range []string{"to", "wallets", "floor", "table", "fastpay"} {
+		if cmd.IsSet(other) {
+			return cli.Usagef("--flood measures a network of its own, and cannot be combined with --%s", other)
+		}
+	}
+	if cmd.String("output") == outputHTML {
+		return cli.Usagef("--flood does not support html: use -o text or json")
+	}
+	return nil
 }

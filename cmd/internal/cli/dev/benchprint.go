@@ -89,3 +89,14 @@ func printCrowd(out io.Writer, c *bench.Crowd) error {
 		{"notified", format.Number(float64(c.Told)) + " of " + format.Number(float64(c.Paid)) + " paid wallets, p50 " + c.Median.Round(time.Millisecond).String() + ", p99 " + c.P99.Round(time.Millisecond).String()},
 	})
 }
+
+// printFlood writes the result of --flood as text.
+func printFlood(out io.Writer, f *bench.Flood) error {
+	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "%s\tPAID\tLOST\tP50\tP99\tCORES HERE\tOF VALIDATORS\tMEMORY\tOVERLOADED\n", f.Kind)
+	for i, p := range []bench.FloodPhase{f.Quiet, f.Flooded, f.After} {
+		fmt.Fprintf(t, "%s\t%d\t%d\t%.1f ms\t%.1f ms\t%.2f\t%.2f\t%d MiB\t%d\n", []string{"quiet", "flooded", "two blocks later"}[i],
+			p.Paid, p.Lost, 1e3*p.Median.Seconds(), 1e3*p.P99.Seconds(), p.LocalCores, p.ValidatorCores, p.Memory>>20, p.Overloaded)
+	}
+	return t.Flush()
+}

@@ -1,0 +1,79 @@
+package simulator
+
+import (
+	"context"
+	"time"
+
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/p2ptest"
+	"github.com/allegro-p2p/allegro/testnet"
+	abuser "github.com/allegro-p2p/allegro/testnet/internal/flood"
+)
+
+const checkAbuse = "a stranger causes only limited work"
+
+// abuseKind is chosen by the seed's number, so it does not affect the draws of other events.
+var abuseKind = kind{name: "abusive stranger", run: abuse}
+
+// abuseEvery is the distance between the seeds with abuse. It is coprime to the periods of the kinds of network.
+const abuseEvery = 9
+
+func (p *plan) addAbuse() {
+	if p.seed%abuseEvery == abuseEvery-1 && len(p.events) > 0 {
+		at := between(newDice(p.seed, 2), 0, p.length).Truncate(time.Millisecond)
+		p.events = append(p.events, event{number: len(p.events), kind: &abuseKind, at: at, length: 3 * time.Second})
+	}
+}
+
+// abuse floods the validators from one address. No host counts as impaired, so all promises to honest users still apply.
+func abuse(w *world, e event, d dice) {
+	cfg := abuser.Config{Kind: pick(d, abuser.Kinds...), Rules: w.rules, Pause: 40 * time.Millisecond}
+	cfg.NewPeer = func(name string) (*p2ptest.Raw, error) {
+		return p2ptest.NewRaw(w.links.HostBehind(w.links.Host("abuser"), name), w.network.File().Digest(), w.rules.Committees()[0].ID())
+	}
+	for _, h := range w.honest(p2p.RoleClient) {
+		cfg.Accounts = append(cfg.Accounts, h.wallet.address)
+	}
+	validators := w.honest(p2p.RoleValidator)
+	for _, h := range validators {
+		link := w.links.Host(h.name)
+		cfg.Validators = append(cfg.Validators, p2p.PeerAddr{ID: link.PeerID(), Addr: link.Listen()})
+	}
+	w.count("abuse: " + cfg.Kind.Name)
+	before, began := w.countWork(validators), time.Now()
+	ctx, cancel := context.WithTimeout(w.ctx, e.length)
+	defer cancel()
+	w.must(abuser.Run(ctx, cfg))
+	for h, after := range w.countWork(validators) {
+		w.locked(func() {
+			// Gossip is charged once a chain node has answered, and validators forward it to each other.
+			if !w.calm(began, time.Now()) {
+				return
+			}
+			w.result.counts["abuse: checks of work"]++
+			others := float64(len(w.payments.all) * (1 + len(validators)))
+			for i, name := range workSeries {
+				if work := after[i] - before[h][i]; work > maxAbuseWork+others {
+					w.failLocked(checkAbuse, "%s has raised %s at %s by %.0f", cfg.Kind.Name, name, h.name, work)
+				}
+			}
+		})
+	}
+}
+
+// maxAbuseWork is two thirds of the 4,800 payments that the stranger offers. Its allowances for submits and gossip add up
+// to 1,900.
+const maxAbuseWork = 3_200
+
+var workSeries = [...]string{"allegro_signature_checks_total", "allegro_validator_chain_reads_total"}
+
+// countWork reads the workSeries of the running hosts.
+func (w *world) countWork(hosts []*host) map[*host][len(workSeries)]float64 {
+	work := make(map[*host][len(workSeries)]float64)
+	for _, h := range hosts {
+		w.use(h, func(_ context.Context, p *testnet.Peer) {
+			work[h] = [...]float64{w.total(p, workSeries[0]), w.total(p, workSeries[1])}
+		})
+	}
+	return work
+}
