@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
@@ -43,7 +44,11 @@ func abuse(w *world, e event, d dice) {
 	before, began := w.countWork(validators), time.Now()
 	ctx, cancel := context.WithTimeout(w.ctx, e.length)
 	defer cancel()
-	w.must(abuser.Run(ctx, cfg))
+	if err := abuser.Run(ctx, cfg); errors.Is(err, abuser.ErrUnreachable) {
+		w.count("abuse: no validator reached") // they may all be down
+	} else {
+		w.must(err)
+	}
 	for h, after := range w.countWork(validators) {
 		w.locked(func() {
 			// Gossip is charged once a chain node has answered, and validators forward it to each other.

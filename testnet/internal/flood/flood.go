@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -38,9 +39,10 @@ const (
 	// maxRequests and maxHeld limit the flood's own goroutines and sockets.
 	maxRequests = 256
 	maxHeld     = 4_096
-	// dialTimeout lets the flood continue while a validator is down.
-	dialTimeout = time.Second
 )
+
+// ErrUnreachable means that a flood has connected to no validator, so it has tested nothing.
+var ErrUnreachable = errors.New("the flood has reached no validator")
 
 // flooder is one run of a flood. Validators refuse most of its traffic, so the errors of sending are expected.
 type flooder struct {
@@ -49,7 +51,9 @@ type flooder struct {
 	peers             []*p2ptest.Raw // the oldest first
 	held              []io.Closer
 	requests          sync.WaitGroup
-	slots             chan struct{} // semaphore for requests
+	slots             chan struct{}         // semaphore for requests
+	connected         atomic.Bool           // a dial has succeeded
+	dialError         atomic.Pointer[error] // of the last failed dial
 }
 
 // Run floods until ctx ends.
@@ -71,6 +75,9 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		err = errors.Join(err, p.Close())
 	}
 	f.requests.Wait()
+	if cause := f.dialError.Load(); err == nil && cause != nil && !f.connected.Load() {
+		err = fmt.Errorf("%w: %w", ErrUnreachable, *cause)
+	}
 	for _, c := range f.held {
 		err = errors.Join(err, c.Close())
 	}
@@ -86,9 +93,11 @@ func (f *flooder) addPeer(ctx context.Context) error {
 	}
 	for _, v := range f.Validators {
 		f.requests.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-			defer cancel()
-			_ = p.Connect(ctx, v.String())
+			if err := p.Connect(ctx, v.String()); err != nil {
+				f.dialError.Store(&err)
+			} else {
+				f.connected.Store(true)
+			}
 		})
 	}
 	if f.peers = append(f.peers, p); len(f.peers) > f.Kind.peers {
