@@ -71,7 +71,7 @@ func New(cfg Config) (c *Client, err error) {
 	c.lifetime, c.markClosed = context.WithCancel(context.Background())
 	c.kind = kindOf(c)
 	c.assembly, err = peer.Assemble(p2p.RoleClient, replica.Config{
-		Rules: cfg.Rules, Chain: cfg.Chain, Store: cfg.Store,
+		Rules: cfg.Rules, Limits: cfg.Board, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
 	})
 	if err != nil {

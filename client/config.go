@@ -35,6 +35,8 @@ type Config struct {
 	// the sink and the responder.
 	Node  p2p.Config
 	Store *replica.Store
+	// Board limits the payments in memory. The zero value selects [fastpay.DefaultBoardLimits].
+	Board fastpay.BoardLimits
 
 	Chain    Chain
 	Follower Follower

@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
+	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -210,7 +211,7 @@ func (r *signerGuard) foreign(i fastpay.Item) bool {
 		return false
 	}
 	at, used := i.Landed()
-	return !used || at.Number > r.historyEnd
+	return (!used || at.Number > r.historyEnd) && !replica.Returned(i)
 }
 
 // check scans for new payments of other wallets, and returns ErrRival if the account has one.

@@ -1,11 +1,13 @@
 package client
 
 import (
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
@@ -108,4 +110,29 @@ func TestWalletSignsNothingIntoAGap(t *testing.T) {
 	require.ErrorIs(t, err, fastpay.ErrLaneGap)
 	w.report(c, lost[0], 0)
 	requireFollows(t, w, c, lost[1])
+}
+
+func TestEvictedOwnPaymentIsNoRival(t *testing.T) {
+	w := newWorld(t, 4)
+	cfg := w.config(w.store(vfs.NewMem()))
+	cfg.Board = fastpay.DefaultBoardLimits()
+	cfg.Board.Settled = 0
+	c, err := New(cfg)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, errors.Join(c.node.Close(), cfg.Store.Close())) }()
+	c.guard.source = noHistory{}
+	w.showBlock(c, 1, 1_000)
+	id, err := c.Pay(t.Context(), w.order(1))
+	require.NoError(t, err)
+	tx, at := paid(t, c, id), fastpay.Block{Number: 2, Time: 1_001}
+	require.NoError(t, c.replica.Update(func(b *fastpay.Board) {
+		b.RetainFrom(0) // the order book is not running
+		used := tx76.Outcome{Sender: tx.Sender(), NonceKey: tx.Lane().NonceKey(w.committee), BlockNumber: at.Number}
+		b.ApplyChain(fastpay.ChainView{Latest: at, Finalized: at, Outcomes: []tx76.Outcome{used}})
+		b.ApplyChain(fastpay.ChainView{Latest: at, Finalized: at})
+		require.Zero(t, b.Len())
+	}))
+	w.report(c, tx, 3)
+	_, found := c.Rival(c.Address())
+	require.False(t, found)
 }

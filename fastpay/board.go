@@ -57,6 +57,7 @@ type Board struct {
 	settled  recordList // final, the oldest first
 	retired  recordList // promised or certified, and expired; the oldest first
 	remnants RemnantStore
+	unread   uint64 // the argument of RetainFrom, or 0
 
 	heads    map[signerKey]*Head
 	evidence map[common.Hash]*Evidence

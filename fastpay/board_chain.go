@@ -551,7 +551,9 @@ func (b *Board) refused(rec *record) bool {
 	c := rec.committee
 	left := c.Total()
 	for signer, r := range rec.rejects {
-		if _, voted := rec.findVote(signer); !voted && !r.Retryable && signer < c.Len() {
+		// A validator that has evicted an executed payment reports its slot as used. The payer must not pay again.
+		mayBeExecuted := rec.pinned && r.Code == NonceSeqTooLow
+		if _, voted := rec.findVote(signer); !voted && !r.Retryable && !mayBeExecuted && signer < c.Len() {
 			left -= c.Weight(signer)
 		}
 	}

@@ -75,9 +75,18 @@ func (b *Board) retireExpired(lane *laneRecords) {
 	}
 }
 
+// RetainFrom postpones the eviction of finished payments whose last change has a version or a later one, for the one reader
+// that must not miss them. It has no effect with version 0, or beyond 1,048,576 finished payments.
+func (b *Board) RetainFrom(version uint64) { b.unread = version }
+
+const maxRetained = 1 << 20
+
 // evictFinished evicts the oldest final and expired payments beyond the limits. It stops at one that has changed after a
 // version, so that readers of changes see its last stage, and at one whose remnant cannot be stored.
 func (b *Board) evictFinished(version uint64) {
+	if b.unread > 0 && b.settled.len+b.retired.len <= maxRetained {
+		version = min(version, b.unread-1)
+	}
 	evict := func(list *recordList, limit int) {
 		for list.len > limit && list.first.version <= version && b.keepRemnant(list.first) == nil {
 			b.remove(list.first)

@@ -828,3 +828,13 @@ func TestDigestsCompareBoards(t *testing.T) {
 	}
 	equal(t, "payments in buckets", found, len(txs))
 }
+
+func TestUsedSlotDoesNotRejectAnOwnPayment(t *testing.T) {
+	n := newNetwork4(t)
+	board, tx := NewBoard(n.Rules, DefaultBoardLimits()), n.pay(t, 0, 1, 1)
+	board.Pin(tx)
+	for signer := range 4 {
+		board.NoteReject(tx.ID(), signer, Reject{Code: NonceSeqTooLow})
+	}
+	equal(t, "stage", board.Stage(tx.ID()), StageUnknown)
+}

@@ -314,7 +314,10 @@ func (b *Board) makeRoomForPayer(e *Evidence) bool {
 	}
 	if full && own < maxProofsPerPayer {
 		delete(b.evidence, b.payers[0].Key())
-		b.displaced, b.payers = append(b.displaced, b.payers[0]), b.payers[1:]
+		if len(b.displaced) < maxDisplaced {
+			b.displaced = append(b.displaced, b.payers[0])
+		}
+		b.payers = b.payers[1:]
 	}
 	return own < maxProofsPerPayer
 }
@@ -331,7 +334,10 @@ func (b *Board) convictPayer(rec *record) {
 	}
 }
 
-// TakeDisplaced returns the proofs that the Board has dropped since the last call.
+// maxDisplaced bounds the memory of a caller that has no use for [Board.TakeDisplaced].
+const maxDisplaced = 1_024
+
+// TakeDisplaced returns the first 1,024 proofs that the Board has dropped since the last call.
 func (b *Board) TakeDisplaced() []*Evidence {
 	out := b.displaced
 	b.displaced = nil

@@ -80,3 +80,16 @@ func TestLateReadsAreBroughtUpToDate(t *testing.T) {
 		require.Len(t, e.outbox, votes)
 	}
 }
+
+func TestSettlementDoesNotWaitForAnEvictedPredecessor(t *testing.T) {
+	w := newFixture(t)
+	e, tx := w.openEngine(w.validator(w.store(vfs.NewMem()))), w.tx(0, 3, "")
+	e.snap.SetAccount(tx.Lane(), fastpay.Account{Nonce: 3, Tip: tx.Envelope().Prev, Balance: *uint256.NewInt(100)})
+	e.decide([]request{{tx: tx, received: time.Now()}})
+	w.serveReads(e)
+	require.NoError(t, e.replica.Update(func(b *fastpay.Board) {
+		require.NoError(t, b.AddBatch(w.batch(tx.ID())))
+		_, complete := b.PendingClosure(tx.ID())
+		require.True(t, complete)
+	}))
+}

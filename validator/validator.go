@@ -89,7 +89,7 @@ func New(cfg Config) (*Validator, error) {
 	v.halt.signing, v.halt.stopped = v.metrics.signing, make(chan struct{})
 	key := cfg.Signer.Key()
 	v.assembly, err = peer.Assemble(p2p.RoleValidator, replica.Config{
-		Rules: cfg.Rules, Chain: cfg.Chain, Store: cfg.Store,
+		Rules: cfg.Rules, Limits: cfg.Board, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer, VoteKey: key[:],
 		OnPayment: func(ctx context.Context, tx *fastpay.Tx) {
 			select {
@@ -207,15 +207,25 @@ func (v *Validator) Run(ctx context.Context) error {
 	return v.assembly.Run(ctx, tasks...)
 }
 
+// payerProofPause is the time between two published proofs against payers. Anybody can cause them for free, and every
+// peer verifies each.
+const payerProofPause = 250 * time.Millisecond
+
 // runEvidence publishes the proofs of equivocation that this peer found.
 func (v *Validator) runEvidence(ctx context.Context) error {
+	payers := v.evidence.payers // nil during a pause
+	var resume <-chan time.Time
 	for {
 		var e *fastpay.Evidence
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case e = <-v.evidence.members:
-		case e = <-v.evidence.payers:
+		case e = <-payers:
+			payers, resume = nil, time.After(payerProofPause)
+		case <-resume:
+			payers = v.evidence.payers
+			continue
 		}
 		if err := v.node.PublishEvidence(ctx, e); err != nil && ctx.Err() == nil {
 			logger.Warnw("publishing evidence failed", "error", err)

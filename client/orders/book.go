@@ -165,7 +165,10 @@ func Open(cfg Config) (*Book, error) {
 	}
 	b.outbox = newOutbox(b.metrics)
 	b.resolveCapabilities()
-	cfg.Replica.Read(func(board *fastpay.Board) { b.inVault = board.Rules().LaneKind() == fastpay.VaultLane })
+	cfg.Replica.Read(func(board *fastpay.Board) {
+		b.inVault = board.Rules().LaneKind() == fastpay.VaultLane
+		b.retainUndecided(board)
+	})
 	b.certified = cfg.Policy.AcceptsCertified(b.inVault)
 	if err := errors.Join(b.load(), b.loadIndexed(), b.loadMaxLag(), b.loadAwaiting(), b.loadTransfersOrdered(), b.events.load(cfg.Store)); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)

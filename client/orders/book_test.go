@@ -626,3 +626,21 @@ func TestLongLaneWaitsForABlockWithoutWork(t *testing.T) {
 		require.Equal(t, []orders.State{orders.Accepted, orders.Waiting}, s.states(txs[256:]...))
 	})
 }
+
+func TestPaymentIsNotEvictedBeforeItIsBooked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.limits.Settled = 0
+		s, tx := w.start(nil), w.tx(1, 5, "")
+		s.block(0)
+		require.NoError(t, s.replica.AddPayment(fastpay.Payment{Tx: tx}))
+		s.block(0, w.settles(tx, w.height+1))
+		for range 40 { // it waits 30 s for its votes
+			time.Sleep(time.Second)
+			s.block(0)
+		}
+		require.Equal(t, []orders.State{orders.Final}, s.states(tx))
+		s.replica.Read(func(b *fastpay.Board) { require.Zero(t, b.Len()) })
+		s.close()
+	})
+}

@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -49,7 +50,9 @@ func (b *Book) scan() (result scanResult) {
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
 		ids, upTo := board.Since(b.cursor, board.Len())
 		latest := board.Latest()
-		result.newBlock = latest.Hash != b.block
+		if result.newBlock = latest.Hash != b.block; result.newBlock {
+			b.retainUndecided(board)
+		}
 		b.stale = b.stale || result.newBlock || upTo != b.cursor
 		b.cursor, b.block = upTo, latest.Hash
 		if result.newBlock {
@@ -94,6 +97,20 @@ func (b *Book) scan() (result scanResult) {
 	}
 	b.closed = nil // only the first scan covers the whole Board, and must not delay new payments
 	return result
+}
+
+// retainUndecided keeps the Board from evicting a final payment that may still become an order. The wallet does not read
+// the transfer of a payment that the Board has held, so the money would be missing from the books.
+func (b *Book) retainUndecided(board *fastpay.Board) {
+	first := b.cursor + 1
+	for _, ids := range []iter.Seq[fastpay.ID]{maps.Keys(b.waiting), maps.Keys(b.outOfOrder), slices.Values(b.awaitingText)} {
+		for id := range ids {
+			if i, held := board.Item(id); held && i.Final() {
+				first = min(first, i.Version())
+			}
+		}
+	}
+	board.RetainFrom(first)
 }
 
 // appendLimited appends the payments that wait for a limit. It returns those that are still to be shared separately. They are

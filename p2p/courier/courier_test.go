@@ -253,3 +253,9 @@ func TestSubmitsFitIntoAMessage(t *testing.T) {
 		require.Len(t, all[1].Parents, 1)
 	})
 }
+
+func TestEvictedPaymentIsNotResent(t *testing.T) {
+	w := newWorld(t, 4)
+	w.Add([]*fastpay.Tx{newWorld(t, 4).payment(1)}, false) // it is not on this Board
+	require.Empty(t, w.Unfinished())
+}

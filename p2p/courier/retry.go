@@ -207,10 +207,11 @@ func (m *worker) prune(open []Sent) {
 	}
 }
 
-// finished reports whether a payment is certified or in a terminal stage.
+// finished reports whether a payment is certified, in a terminal stage or evicted.
 func finished(b *fastpay.Board, id fastpay.ID) bool {
+	_, held := b.Tx(id)
 	stage := b.Stage(id)
-	return stage.Rank() >= fastpay.StageCertified.Rank() || stage.Terminal()
+	return !held || stage.Rank() >= fastpay.StageCertified.Rank() || stage.Terminal()
 }
 
 // OnTheirWay returns the approximate number of payments that are waiting for their quorum.

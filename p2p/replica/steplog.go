@@ -23,7 +23,8 @@ type stepLog struct {
 	awaiting  bool // the first block after the QC has not been seen
 	gossiped  bool // it has arrived by gossip and been forwarded
 	unsaved   bool // it has changed since it was written to the history
-	archived  bool // it was evicted and added again; only the history has its final outcome
+	returned  bool // it was evicted and added again
+	archived  bool // it has returned, and only the history has its final outcome
 }
 
 // tick is a time in microseconds. It counts up from 1 at the start of this run, and down from -1 before that. 0 means
@@ -96,6 +97,13 @@ func (r *Replica) stepLogOf(i fastpay.Item) *stepLog {
 	return t
 }
 
+// Returned reports whether a payment of a wallet's accounts was evicted and has arrived again. It is then no longer marked
+// as promised. Call it within [Replica.Read].
+func Returned(i fastpay.Item) bool {
+	t, _ := i.Note().(*stepLog)
+	return t != nil && t.returned
+}
+
 func kindOf(k EventKind) stepKind { return stepKind(slices.Index(stepKinds, k)) }
 
 // add appends a step, or returns false if it is already recorded.
@@ -145,7 +153,8 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	height, at := r.board.Latest().Number, r.tickOf(now)
 	t, _ := i.Note().(*stepLog)
 	if t == nil && r.history != nil && !i.Promised() && r.history.has(i.Tx()) { // a payment that arrives promised was just signed
-		t = unloaded // the Board had evicted it
+		t = r.stepLogOf(i)
+		t.returned = true
 	}
 	if t == nil {
 		t = &stepLog{}
