@@ -119,8 +119,8 @@ func (n *Node) acceptNotes(from PeerID, request []byte) (wire.Job, error) {
 		if err := n.budgets.Notes.Wait(ctx, from, cost); err != nil {
 			return nil, err
 		}
-		if !n.budgets.NoteKeys.Allow(from, len(req.Keys)) {
-			return nil, quota.ErrExceeded
+		if err := n.budgets.NoteKeys.Wait(ctx, from, len(req.Keys)); err != nil {
+			return nil, err
 		}
 		res, err := n.cfg.NoteKeeper.Answer(ctx, &req)
 		return wire.Encode(&res), err

@@ -83,3 +83,20 @@ func TestOneAddressFollowsOnlyItsShare(t *testing.T) {
 		t.Errorf("three peers of one address follow %d accounts, want %d", f.accounts, want)
 	}
 }
+
+func TestReadersOfOneAddressQueueOnlyItsShare(t *testing.T) {
+	f := newSubscriberSet(must(newMetrics(nil, RoleValidator, "test")), nil)
+	for _, address := range []string{"192.0.2.1", "192.0.2.2"} {
+		queued, followers := 0, 0
+		for i := range 2 * maxSourceFollowers {
+			w := newSubscriber(PeerID(address)+PeerID(rune('a'+i)), f.metrics)
+			w.source = fair.SourceOf(netip.MustParseAddr(address))
+			f.add(w, accountsFrom(0, 1), false)
+			w.enqueue(update{payments: 1, bytes: maxQueuedBytes})
+			queued, followers = queued+w.payments, followers+len(w.accounts)
+		}
+		if queued != 4 || followers != maxSourceFollowers {
+			t.Errorf("%s has %d full queues and %d followers of one account", address, queued, followers)
+		}
+	}
+}

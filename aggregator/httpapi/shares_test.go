@@ -67,3 +67,12 @@ func TestOnlyTrustedProxiesNameTheClient(t *testing.T) {
 		}
 	})
 }
+
+func TestLargeResponseCountsAsSeveralRequests(t *testing.T) {
+	inBubble(t, func(f *fakes) { f.config.Limits.Burst = 2 }, func(t *testing.T, _ *fakes, v *served) {
+		large := v.do(http.MethodGet, "/api/v1/openapi.yaml", "", header("Accept-Encoding", "identity"))
+		require.Equal(t, http.StatusOK, large.StatusCode)
+		synctest.Wait()
+		require.Equal(t, http.StatusTooManyRequests, v.get("/healthz").StatusCode)
+	})
+}

@@ -22,7 +22,19 @@ const (
 type audit struct {
 	from     p2p.PeerID
 	received time.Time
-	payments []fastpay.Payment
+	payments []fastpay.ID
+}
+
+func (r *Replica) queueAudit(from p2p.PeerID, payments []fastpay.Payment) {
+	a := audit{from, time.Now(), make([]fastpay.ID, len(payments))}
+	for i, p := range payments {
+		a.payments[i] = p.Tx.ID()
+	}
+	select {
+	case r.audits <- a:
+	default:
+		r.metrics.unaudited.Inc()
+	}
 }
 
 // Audit calls charge with the sender of each gossiped payment that gets no vote, until ctx ends. That covers every reason
@@ -43,11 +55,11 @@ func (r *Replica) Audit(ctx context.Context, charge func(p2p.PeerID)) error {
 	}
 }
 
-func (r *Replica) countVoteless(payments []fastpay.Payment) (n int) {
+func (r *Replica) countVoteless(payments []fastpay.ID) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, p := range payments {
-		if i, held := r.board.Item(p.Tx.ID()); held && i.Votes() == 0 && !i.Promised() {
+	for _, id := range payments {
+		if i, held := r.board.Item(id); held && i.Votes() == 0 && !i.Promised() {
 			n++
 		}
 	}

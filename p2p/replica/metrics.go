@@ -24,6 +24,7 @@ type metrics struct {
 	conflicts prometheus.Counter
 	payments  prometheus.Gauge
 	expired   prometheus.Counter
+	unaudited prometheus.Counter
 
 	// Counters that every payment updates are looked up only once.
 	stages map[fastpay.Stage]prometheus.Counter
@@ -60,6 +61,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	}
 	dropped := set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what")
 	m.droppedPayments, m.droppedVotes, m.droppedSettled = dropped.WithLabelValues("payment"), dropped.WithLabelValues("stray_vote"), dropped.WithLabelValues("settled")
+	m.unaudited = dropped.WithLabelValues("audit")
 	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // never registered
 	for _, s := range fastpay.Stages() {
 		m.stages[s] = m.stage.WithLabelValues(string(s)) // export 0, or the first stuck or lost payment would not show as an increase

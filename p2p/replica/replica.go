@@ -280,12 +280,12 @@ func (r *Replica) persist(proven []*fastpay.Evidence) error {
 	}
 	w := r.cfg.Store.NewWrite()
 	var errs []error
-	for _, e := range displaced {
-		errs = append(errs, w.Delete(append([]byte{storekey.PeerEvidence}, e.Key().Bytes()...)))
-	}
 	for _, e := range proven {
 		key := e.Key()
 		errs = append(errs, w.Set(append([]byte{storekey.PeerEvidence}, key[:]...), e.Encode()))
+	}
+	for _, e := range displaced {
+		errs = append(errs, w.Delete(append([]byte{storekey.PeerEvidence}, e.Key().Bytes()...)))
 	}
 	if err := errors.Join(append(errs, r.cfg.Store.Commit(w, false))...); err != nil {
 		r.failLocked(err)
@@ -397,10 +397,7 @@ func (r *Replica) GossipPayment(from p2p.PeerID, p fastpay.Payment) error {
 // GossipPayments implements [p2p.PaymentsSink]. A payment that first arrived on a stream is still forwarded once,
 // because other peers may not have it. Expired payments are ignored; they remain available by sync.
 func (r *Replica) GossipPayments(from p2p.PeerID, payments []fastpay.Payment) []error {
-	select {
-	case r.audits <- audit{from, time.Now(), slices.Clone(payments)}:
-	default:
-	}
+	r.queueAudit(from, payments)
 	errs := make([]error, len(payments))
 	err := r.Update(func(b *fastpay.Board) {
 		now := b.Finalized().Time

@@ -83,6 +83,7 @@ type CeilingDocument struct {
 // RunDocument is the JSON form of a [Result], with the ceiling for comparison.
 type RunDocument struct {
 	Kind           string          `json:"kind"` // between_blocks, settled, or running for an existing network
+	Seconds        float64         `json:"seconds,omitempty"`
 	PerSecond      float64         `json:"payments_per_second"`
 	Ceiling        float64         `json:"ceiling_per_second,omitempty"`
 	OfCeiling      float64         `json:"of_ceiling,omitempty"`

@@ -44,6 +44,7 @@ func (r *RunDocument) Facts() []Fact {
 		{"Sent per payment", fmt.Sprintf("%.1f KiB in %.1f messages", r.Sent/1024, r.Messages)},
 		{"Syncs per payment and validator", fmt.Sprintf("%.3g", r.Syncs)},
 		{"Votes per signature", digits(r.Batch)},
+		{"Measured for", fmt.Sprintf("%.1f s", r.Seconds)},
 		{"Heap during the run, by tenths", r.heaps()},
 		{"Heap afterwards", fmt.Sprintf("%.1f MiB", float64(r.Heap)/(1<<20))},
 		{"Certificates checked", grouped(float64(r.Certificates))},

@@ -70,7 +70,9 @@ func MeasureFlood(ctx context.Context, cfg Config, kind string, load Load) (*Flo
 		var flooder errgroup.Group
 		flooding, stop := context.WithCancel(ctx)
 		flooder.Go(func() error { return flood.Run(flooding, abuse) })
-		err = n.measurePhase(ctx, load, &out.Flooded)
+		if err = n.measurePhase(ctx, load, &out.Flooded); err == nil {
+			err = n.connectNewcomer(ctx, &abuse)
+		}
 		stop()
 		if err := errors.Join(err, flooder.Wait(), wake.Sleep(ctx, 2*settleTime)); err != nil {
 			return err
@@ -78,6 +80,25 @@ func MeasureFlood(ctx context.Context, cfg Config, kind string, load Load) (*Flo
 		load.Cold = true
 		return n.measurePhase(ctx, load, &out.After)
 	})
+}
+
+// newcomerTimeout is the time within which a new peer must connect to all validators during a flood.
+const newcomerTimeout = 3 * time.Second
+
+// connectNewcomer checks that the validators still accept connections, which the connected wallets cannot show.
+func (n *Network) connectNewcomer(ctx context.Context, abuse *flood.Config) error {
+	newcomer, err := p2ptest.NewRawTCP("newcomer", n.net.File().Digest(), abuse.Rules.Committees()[0].ID(), new(net.Dialer))
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, newcomerTimeout)
+	defer cancel()
+	for _, v := range abuse.Validators {
+		if err := newcomer.Connect(ctx, v.String()); err != nil {
+			return errors.Join(fmt.Errorf("bench: a new peer cannot connect during the flood: %w", err), newcomer.Close())
+		}
+	}
+	return newcomer.Close()
 }
 
 // floodConfig aims a flood at the network's own validators. It comes from 127.0.0.2, which they treat as a stranger.

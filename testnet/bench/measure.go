@@ -135,7 +135,7 @@ func (m *measured) document(f *Floor) RunDocument {
 		QC: m.QC.document(), Standing: m.Standing.document(), Told: m.Told.document(), After: m.After.document(),
 		CPU: each(us(u.CPU)), Allocated: each(float64(u.Allocated)), Sent: each(float64(u.Sent)), Messages: each(float64(u.Messages)),
 		Syncs: each(float64(u.Syncs)) / float64(m.cfg.Validators), Batch: w.Batch, Heap: m.Heap, SettleSeconds: m.Late.Seconds(), Certificates: m.certificates,
-		Curve: m.curve(), Unnotified: m.Unnotified, Heaps: m.Heaps,
+		Seconds: m.For.Seconds(), Curve: m.curve(), Unnotified: m.Unnotified, Heaps: m.Heaps,
 	}
 	if m.cfg.Program != "" {
 		d.ValidatorCPU, d.WalletCPU = each(us(u.ValidatorCPU))/float64(m.cfg.Validators), each(us(u.LocalCPU))

@@ -71,3 +71,13 @@ func TestDebtDelaysThenRefusesAndEnds(t *testing.T) {
 		require.True(t, b.Allow(stranger, 1))
 	})
 }
+
+func TestOneAddressStoresOnlyItsShareOfNoteKeys(t *testing.T) {
+	withBudget(t, func(t *testing.T, b *Budget) {
+		keys := b.guard.NewBudgets().NoteKeys
+		require.NoError(t, keys.Wait(t.Context(), "first@192.0.2.1", 65_536))
+		require.ErrorIs(t, keys.Wait(t.Context(), "second@192.0.2.1", 64), ErrExceeded)
+		require.NoError(t, keys.Wait(t.Context(), "third@192.0.2.2", 64))
+		require.NoError(t, keys.Wait(t.Context(), "validator@192.0.2.1", 100_000))
+	})
+}

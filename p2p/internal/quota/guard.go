@@ -46,12 +46,19 @@ func NewGuard(counter *prometheus.CounterVec) *Guard {
 	return &Guard{sources: lru.NewCache[peer.ID, fair.Source](remembered), counter: counter}
 }
 
-// Connected records the address of a peer's newest connection, and returns its source.
-func (g *Guard) Connected(id peer.ID, address ma.Multiaddr) (source fair.Source) {
-	if ip, err := manet.ToIP(address); err == nil { // otherwise this node has dialed a name
-		parsed, _ := netip.AddrFromSlice(ip)
-		source = fair.SourceOf(parsed)
+// SourceOf returns the source of a connection's remote address.
+func SourceOf(address ma.Multiaddr) fair.Source {
+	ip, err := manet.ToIP(address)
+	if err != nil {
+		return fair.Source{} // this node has dialed a name
 	}
+	parsed, _ := netip.AddrFromSlice(ip)
+	return fair.SourceOf(parsed)
+}
+
+// Connected records the address of a peer's newest connection, and returns its source.
+func (g *Guard) Connected(id peer.ID, address ma.Multiaddr) fair.Source {
+	source := SourceOf(address)
 	g.sources.Add(id, source)
 	return source
 }

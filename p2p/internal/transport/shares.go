@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"math"
 	"sync"
 
 	"github.com/libp2p/go-libp2p/core/host"
@@ -28,13 +29,18 @@ func (h hostPeers) Address(id peer.ID) ma.Multiaddr {
 // sourceShare lets one source use 1/sourceShare of a protocol's streams and memory.
 const sourceShare = 8
 
+// sourceHandshakes limits one source's TCP connections that have not finished their handshake. The listener that TCP
+// shares with WebSocket accepts no connection while 64 have yet to send their first byte.
+const sourceHandshakes = 64 / sourceShare
+
 // shares adds limits per source to libp2p's resource manager, which limits streams only per peer id. All strangers
 // together get less than it allows, which leaves a reserve for trusted peers.
 type shares struct {
 	network.ResourceManager
-	guard    *quota.Guard
-	streams  *fair.Pool // all inbound streams, also before they name a protocol
-	services map[string]servicePools
+	guard      *quota.Guard
+	handshakes *fair.Pool // libp2p limits their total
+	streams    *fair.Pool // all inbound streams, also before they name a protocol
+	services   map[string]servicePools
 }
 
 type servicePools struct{ streams, memory *fair.Pool }
@@ -42,7 +48,8 @@ type servicePools struct{ streams, memory *fair.Pool }
 func newShares(manager network.ResourceManager, guard *quota.Guard, connHigh int) *shares {
 	s := &shares{
 		ResourceManager: manager, guard: guard, services: make(map[string]servicePools),
-		streams: fair.NewPool(streamsPerConn*max(connHigh, 96), streamsPerConn/2*connsPerIP(connHigh)),
+		handshakes: fair.NewPool(math.MaxInt, sourceHandshakes),
+		streams:    fair.NewPool(streamsPerConn*max(connHigh, 96), streamsPerConn/2*connsPerIP(connHigh)),
 	}
 	for _, p := range wire.Protocols {
 		streams, memory := max(p.Streams*3/4, connHigh), int(p.Memory)
@@ -53,13 +60,43 @@ func newShares(manager network.ResourceManager, guard *quota.Guard, connHigh int
 	return s
 }
 
-// OpenConnection counts the refusals of the resource manager.
+// OpenConnection charges an inbound TCP handshake to its source, and counts all refusals.
 func (s *shares) OpenConnection(dir network.Direction, usesFD bool, from ma.Multiaddr) (network.ConnManagementScope, error) {
-	scope, err := s.ResourceManager.OpenConnection(dir, usesFD, from)
-	if err != nil && dir == network.DirInbound {
-		s.guard.Throttled("connection")
+	if dir != network.DirInbound {
+		return s.ResourceManager.OpenConnection(dir, usesFD, from)
 	}
-	return scope, err
+	source := fair.Local // the address of a datagram can be forged
+	if usesFD {
+		source = quota.SourceOf(from)
+	}
+	if !s.handshakes.Take(source, 1) {
+		s.guard.Throttled("connection")
+		return nil, network.ErrResourceLimitExceeded
+	}
+	release := sync.OnceFunc(func() { s.handshakes.Release(source, 1) })
+	scope, err := s.ResourceManager.OpenConnection(dir, usesFD, from)
+	if err != nil {
+		release()
+		s.guard.Throttled("connection")
+		return nil, err
+	}
+	return &inboundConn{scope, release}, nil
+}
+
+// inboundConn is the scope of a connection. It calls release when the handshake has succeeded or failed.
+type inboundConn struct {
+	network.ConnManagementScope
+	release func()
+}
+
+func (c *inboundConn) SetPeer(id peer.ID) error {
+	c.release()
+	return c.ConnManagementScope.SetPeer(id)
+}
+
+func (c *inboundConn) Done() {
+	c.release()
+	c.ConnManagementScope.Done()
 }
 
 // OpenStream charges a stranger's inbound stream to its source.

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -39,4 +40,24 @@ func TestOneAddressHoldsOnlyItsShareOfAProtocol(t *testing.T) {
 	first.Done()
 	_, err = open("second")
 	require.NoError(t, err)
+}
+
+func TestSilentConnectionsOfOneAddressLeaveTheListenerFree(t *testing.T) {
+	guard := quota.NewGuard(prometheus.NewCounterVec(prometheus.CounterOpts{Name: "throttled"}, []string{"input"}))
+	s := newShares(new(network.NullResourceManager), guard, minConns)
+	openAll := func(address string) (open []network.ConnManagementScope) {
+		for range 64 {
+			if scope, err := s.OpenConnection(network.DirInbound, true, ma.StringCast(address)); err == nil {
+				open = append(open, scope)
+			}
+		}
+		return open
+	}
+	silent := openAll("/ip4/192.0.2.1")
+	require.Len(t, silent, sourceHandshakes)
+	require.Len(t, openAll("/ip4/192.0.2.2"), sourceHandshakes)
+	require.NoError(t, errors.Join(silent[0].SetPeer("first"), silent[1].SetPeer("second")))
+	silent[1].Done()
+	silent[2].Done()
+	require.Len(t, openAll("/ip4/192.0.2.1"), 3)
 }

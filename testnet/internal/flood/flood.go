@@ -52,8 +52,8 @@ type flooder struct {
 	held              []io.Closer
 	requests          sync.WaitGroup
 	slots             chan struct{}         // semaphore for requests
-	connected         atomic.Bool           // a dial has succeeded
-	dialError         atomic.Pointer[error] // of the last failed dial
+	connected         atomic.Bool           // a dial or a request has succeeded
+	failure           atomic.Pointer[error] // the first one
 }
 
 // Run floods until ctx ends.
@@ -75,7 +75,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		err = errors.Join(err, p.Close())
 	}
 	f.requests.Wait()
-	if cause := f.dialError.Load(); err == nil && cause != nil && !f.connected.Load() {
+	if cause := f.failure.Load(); err == nil && cause != nil && !f.connected.Load() {
 		err = fmt.Errorf("%w: %w", ErrUnreachable, *cause)
 	}
 	for _, c := range f.held {
@@ -92,13 +92,7 @@ func (f *flooder) addPeer(ctx context.Context) error {
 		return err
 	}
 	for _, v := range f.Validators {
-		f.requests.Go(func() {
-			if err := p.Connect(ctx, v.String()); err != nil {
-				f.dialError.Store(&err)
-			} else {
-				f.connected.Store(true)
-			}
-		})
+		f.requests.Go(func() { f.note(p.Connect(ctx, v.String())) })
 	}
 	if f.peers = append(f.peers, p); len(f.peers) > f.Kind.peers {
 		err, f.peers = f.peers[0].Close(), f.peers[1:]
@@ -106,17 +100,34 @@ func (f *flooder) addPeer(ctx context.Context) error {
 	return err
 }
 
+// note records the result of a dial or a request.
+func (f *flooder) note(err error) {
+	if err != nil {
+		f.failure.CompareAndSwap(nil, &err)
+	} else {
+		f.connected.Store(true)
+	}
+}
+
 // peer returns the identity whose turn it is.
 func (f *flooder) peer() *p2ptest.Raw { return f.peers[f.steps%len(f.peers)] }
 
+// request sends a request to each validator, and discards the responses.
+func (f *flooder) request(ctx context.Context, protocol string, message []byte) {
+	f.toAll(func(from *p2ptest.Raw, to p2p.PeerID) error {
+		_, err := from.Request(ctx, to, protocol, message)
+		return err
+	})
+}
+
 // toAll calls send for each validator in the background, unless too many calls are in progress.
-func (f *flooder) toAll(send func(from *p2ptest.Raw, to p2p.PeerID)) {
+func (f *flooder) toAll(send func(from *p2ptest.Raw, to p2p.PeerID) error) {
 	from := f.peer()
 	for _, v := range f.Validators {
 		select {
 		case f.slots <- struct{}{}:
 			f.requests.Go(func() {
-				send(from, v.ID)
+				f.note(send(from, v.ID))
 				<-f.slots
 			})
 		default:

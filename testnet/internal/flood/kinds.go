@@ -66,7 +66,7 @@ func (f *flooder) pay(ctx context.Context, perSlot int) error {
 		}
 	}
 	message := fastpay.EncodePayments(payments)
-	f.toAll(func(from *p2ptest.Raw, to p2p.PeerID) { _, _ = from.Request(ctx, to, submitProtocol, message) })
+	f.request(ctx, submitProtocol, message)
 	return f.peer().PublishValue(context.WithoutCancel(ctx), fastpay.TopicPrefix(committee.ID())+"/tx", message)
 }
 
@@ -83,7 +83,7 @@ func (f *flooder) syncRequest() ([]byte, error) {
 func (f *flooder) sync(ctx context.Context) error {
 	request, err := f.syncRequest()
 	if err == nil {
-		f.toAll(func(from *p2ptest.Raw, to p2p.PeerID) { _, _ = from.Request(ctx, to, syncProtocol, request) })
+		f.request(ctx, syncProtocol, request)
 	}
 	return err
 }
@@ -97,7 +97,7 @@ func (f *flooder) neverRead(ctx context.Context) error {
 		request, err = rlp.EncodeToBytes([]any{f.Accounts, true})
 	}
 	if err == nil {
-		f.toAll(func(from *p2ptest.Raw, to p2p.PeerID) { _ = from.Send(ctx, to, protocol, request) })
+		f.toAll(func(from *p2ptest.Raw, to p2p.PeerID) error { return from.Send(ctx, to, protocol, request) })
 	}
 	return err
 }
