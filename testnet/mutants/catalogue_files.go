@@ -15,6 +15,7 @@ const (
 	ledger        file = "fastpay/ledger.go"
 	ledgerPath    file = "fastpay/ledger_path.go"
 	ledgerPlan    file = "fastpay/ledger_plan.go"
+	remnant       file = "fastpay/board_remnant.go"
 	qc            file = "fastpay/qc.go"
 	rules         file = "fastpay/rules.go"
 	snapshot      file = "fastpay/ledger_snapshot.go"

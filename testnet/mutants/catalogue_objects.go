@@ -65,4 +65,6 @@ var limits = []mutant{
 	behavior("open-votes", "8: a validator has at most 32 votes above a lane's last certified slot",
 		ledger.never("checkTimes", "l.uncertified(tx, lane, v) >= MaxDepth")),
 	behavior("credit-depth", "8: a chain of pending credits has at most 32 payments", ledgerPath.always("credit", "s.depth <= MaxDepth")),
+	behavior("work-budgets", "8: a stranger's work is limited", file("p2p/internal/quota/budget.go").first("take", "return true")),
+	behavior("evict-after-booking", "8: a wallet evicts a payment only after booking it", remnant.first("RetainFrom", "return")),
 }

@@ -127,6 +127,14 @@ var persistence = []mutant{
 		journal.first("has", "return true, nil")),
 	behavior("unsigned-votes", "4.4: stored votes that were never signed are signed after recovery",
 		validator.skip("newEngine", "e.pool.add(p.Tx)")),
+	decision("evict-after-expiry", "4.4: a vote is not evicted before it expires",
+		remnant.always("retireExpired", "lane.expired(rec.tx)")),
+	decision("remnant-bars", "4.4: an evicted vote still binds its slot",
+		ledger.never("Decide", "r.bars(l.committee, tx.env.Seq, tx.env.Restart)")),
+	decision("remnant-restart", "4.4: a wallet restarts after an evicted payment that has expired",
+		ledgerPlan.never("nextSlot", "remnant.bars(l.committee, plan.Seq, plan.Restart)")),
+	decision("remnant-generation", "4.4: a wallet continues the generation of an evicted payment",
+		ledgerPlan.never("nextSlot", "remnant.Nonce == account.Nonce")),
 }
 
 // committees are the mutants of section 4.8.

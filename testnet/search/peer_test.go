@@ -38,6 +38,10 @@ func (n *network) newPeer(e evidence) *peer {
 func (n *network) emptyPeer(perSlot int) *peer {
 	limits := fastpay.DefaultBoardLimits()
 	limits.PerSlot = perSlot
+	return n.limitedPeer(limits)
+}
+
+func (n *network) limitedPeer(limits fastpay.BoardLimits) *peer {
 	p := &peer{network: n, board: fastpay.NewBoard(n.rules, limits)}
 	for _, c := range n.committees {
 		p.ledgers = append(p.ledgers, fastpay.NewLedger(p.board, c))

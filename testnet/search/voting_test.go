@@ -12,8 +12,9 @@ import (
 // decisions are a validator's answers to several payments.
 type decisions struct {
 	votes     set
+	later     set // further votes once it has evicted finished payments
 	permanent set // refused without the possibility of a retry
-	doomed    set // those of votes that no sequence of the payments that the validator holds can settle
+	doomed    set // those of votes and later that no sequence of the payments that the validator holds can settle
 }
 
 // decisionKey is everything that a decision may depend on.
@@ -48,7 +49,10 @@ func (s *search) decide(k decisionKey) decisions {
 			s.violate("I4: the decisions of a validator with %s depend on the order of arrival", s.describe(k.evidence))
 		}
 	}
-	for i := range d.votes.all() {
+	if p := s.afterEviction(k.evidence, k.snapshot); p != nil {
+		d.later = ask(p).votes &^ d.votes
+	}
+	for i := range (d.votes | d.later).all() {
 		if !s.canSettle(ledger{accounts: s.accounts.values[k.snapshot]}, k.promised|k.qcs|k.txs, i) {
 			d.doomed |= only(i)
 		}
@@ -73,7 +77,7 @@ func (s *search) possibleVotes(v voter) decisions {
 	asked := v.signed &^ v.promised
 	for e := range s.possibleEvidence(v) {
 		d := s.decide(decisionKey{e, asked, v.snapshot})
-		all.votes |= d.votes
+		all.votes |= d.votes | d.later
 		all.doomed |= d.doomed
 		if all.votes == asked {
 			break
@@ -122,10 +126,12 @@ func (s *search) relevant(v voter) (relevant set) {
 func (s *search) explainVote(v voter, i int) string {
 	size := func(e evidence) int { return 2*e.qcs.len() + e.txs.len() }
 	var least *evidence
+	var evicted bool
 	for e := range s.possibleEvidence(v) {
-		if (least == nil || size(e) < size(*least)) && s.decide(decisionKey{e, v.signed &^ v.promised, v.snapshot}).votes.has(i) {
-			least = &e
+		d := s.decide(decisionKey{e, v.signed &^ v.promised, v.snapshot})
+		if (least == nil || size(e) < size(*least)) && (d.votes | d.later).has(i) {
+			least, evicted = &e, d.later.has(i)
 		}
 	}
-	return fmt.Sprintf("at tick %d with %s", s.accounts.values[v.snapshot].tick, s.describe(*least))
+	return fmt.Sprintf("at tick %d with %s, evicted %t", s.accounts.values[v.snapshot].tick, s.describe(*least), evicted)
 }

@@ -33,7 +33,14 @@ type planKey struct {
 // plan returns the next payment of alice, with its committee, or the reason why she must wait. The product chooses the
 // slot and the parents. The expiry follows package planner.
 func (s *search) plan(k planKey) (tx *fastpay.Tx, committee int, err error) {
-	p, at := s.newPeer(k.evidence), s.snapshots[k.snapshot]
+	if tx, committee, err = s.planOf(s.newPeer(k.evidence), k); err == nil {
+		s.checkPlanAfterEviction(k, tx)
+	}
+	return tx, committee, err
+}
+
+func (s *search) planOf(p *peer, k planKey) (tx *fastpay.Tx, committee int, err error) {
+	at := s.snapshots[k.snapshot]
 	now := at.Block().Time
 	c := s.rules.CommitteeAt(now)
 	committee = slices.Index(s.committees, c)

@@ -3,7 +3,10 @@ package simulator
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
+
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
@@ -29,6 +32,9 @@ func (p *plan) addAbuse() {
 // abuse floods the validators from one address. No host counts as impaired, so all promises to honest users still apply.
 func abuse(w *world, e event, d dice) {
 	cfg := abuser.Config{Kind: pick(d, abuser.Kinds...), Rules: w.rules, Pause: 40 * time.Millisecond}
+	if cfg.Kind.Name == "sync" {
+		cfg.Pause = time.Millisecond // a step is a single request
+	}
 	cfg.NewPeer = func(name string) (*p2ptest.Raw, error) {
 		return p2ptest.NewRaw(w.links.HostBehind(w.links.Host("abuser"), name), w.network.File().Digest(), w.rules.Committees()[0].ID())
 	}
@@ -57,27 +63,41 @@ func abuse(w *world, e event, d dice) {
 			}
 			w.result.counts["abuse: checks of work"]++
 			others := float64(len(w.payments.all) * (1 + len(validators)))
-			for i, name := range workSeries {
-				if work := after[i] - before[h][i]; work > maxAbuseWork+others {
-					w.failLocked(checkAbuse, "%s has raised %s at %s by %.0f", cfg.Kind.Name, name, h.name, work)
+			for i, s := range workSeries {
+				if work := after[i] - before[h][i]; work > s.limit+others {
+					w.failLocked(checkAbuse, "%s has raised %s at %s by %.0f", cfg.Kind.Name, s.name, h.name, work)
 				}
 			}
 		})
 	}
 }
 
-// maxAbuseWork is two thirds of the 4,800 payments that the stranger offers. Its allowances for submits and gossip add up
-// to 1,900.
-const maxAbuseWork = 3_200
-
-var workSeries = [...]string{"allegro_signature_checks_total", "allegro_validator_chain_reads_total"}
+// workSeries limits the work of one validator. The stranger offers 4,800 payments, of which its allowances admit 1,900, or
+// 3,000 sync requests, of which they admit 1,000.
+var workSeries = [...]struct {
+	name   string
+	result string // the value of a label; empty for all
+	limit  float64
+}{
+	{"allegro_signature_checks_total", "", 3_200},
+	{"allegro_validator_chain_reads_total", "", 3_200},
+	{"allegro_sync_served_total", "ok", 1_800},
+}
 
 // countWork reads the workSeries of the running hosts.
 func (w *world) countWork(hosts []*host) map[*host][len(workSeries)]float64 {
 	work := make(map[*host][len(workSeries)]float64)
 	for _, h := range hosts {
 		w.use(h, func(_ context.Context, p *testnet.Peer) {
-			work[h] = [...]float64{w.total(p, workSeries[0]), w.total(p, workSeries[1])}
+			var totals [len(workSeries)]float64
+			for i, s := range workSeries {
+				for _, m := range w.metric(p, s.name) {
+					if s.result == "" || slices.ContainsFunc(m.GetLabel(), func(l *dto.LabelPair) bool { return l.GetValue() == s.result }) {
+						totals[i] += m.GetCounter().GetValue()
+					}
+				}
+			}
+			work[h] = totals
 		})
 	}
 	return work

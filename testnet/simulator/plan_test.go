@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/tempo/vault"
@@ -41,6 +42,7 @@ type plan struct {
 	weights    []uint64 // of the validators
 	wallets    []walletPlan
 	aggregator bool
+	board      fastpay.BoardLimits // of validators and wallets
 
 	length time.Duration // of the workload
 	pace   time.Duration // mean time between two of its actions
@@ -142,6 +144,9 @@ func newPlan(seed uint64) plan {
 	p.length, p.pace = between[time.Duration](d, 15, 45)*time.Second, between[time.Duration](d, 1_000, 3_000)*time.Millisecond
 	p.addEvents(d)
 	p.addAbuse()
+	if p.board = fastpay.DefaultBoardLimits(); p.evicts() {
+		p.board.Settled = pick(d, 0, 2, 8)
+	}
 	return p
 }
 
@@ -182,6 +187,9 @@ func (p *plan) addEvents(d dice) {
 func (p *plan) seconds(blocks uint64) uint64 { return blocks * max(1, uint64(p.blockTime/time.Second)) }
 
 func (p *plan) blocks(n uint64) time.Duration { return time.Duration(p.seconds(n)) * time.Second }
+
+// evicts reports whether peers keep few finished payments. No run reaches the default limit.
+func (p *plan) evicts() bool { return p.seed%7 == 6 }
 
 func (p *plan) inVault() bool { return p.lane == netfile.VaultLane }
 
@@ -240,7 +248,7 @@ func (p *plan) String() string {
 		p.lane, p.vaultVersion, p.fork, p.fifo, p.blockTime, p.finalityLag, p.roundTrip)
 	fmt.Fprintf(&b, "min_settle %d s, default_life %d s, max_life %d s, fees %t, gas in the asset %t, sponsors %s, budget %s, %d payments per payer\n",
 		p.minSettle, p.defaultLife, p.maxLife, p.fees, p.gasInAsset, money(p.sponsorBalance), money(p.budget), p.perPayer)
-	fmt.Fprintf(&b, "validators %v with weights %v, aggregator %t\n", p.validators(), p.weights, p.aggregator)
+	fmt.Fprintf(&b, "validators %v with weights %v, aggregator %t, %d finished payments in memory\n", p.validators(), p.weights, p.aggregator, p.board.Settled)
 	for _, w := range p.wallets {
 		fmt.Fprintf(&b, "%s: %s, policy %s, gas %t, frugal %t\n", w.name, money(w.balance), w.policy, w.hasGas, w.frugal)
 	}

@@ -167,11 +167,13 @@ func (w *world) config() testnet.Config {
 	}
 	cfg.EditValidator = func(name string, c *validator.Config) {
 		h := w.host(name)
+		c.Board = w.board
 		c.Signer = witnessedSigner{validator.NewKeySigner(h.boot().voteKey), w, h, h.boot()}
 		c.Settlement.Sponsor, c.Settlement.Budget, h.boot().store = h.account, w.budget, c.Store
 	}
 	cfg.EditClient = func(name string, c *client.Config) {
 		h := w.host(name)
+		c.Board = w.board
 		c.Policy, c.Deliverer, h.boot().store = policies[h.wallet.policy], w.newReceiver(h), c.Store
 		if h.boot().key = c.Key; h.wallet.frugal {
 			first := c.Rules.Committees()[0]

@@ -152,7 +152,10 @@ func (w *world) laneFault(p *payment, signer int, since time.Time) string {
 	hasVoted := func(other *payment) bool {
 		return other.epoch == p.epoch && !other.forged && isBefore(other.holders[signer][voter], time.Now().Add(-100*time.Millisecond))
 	}
-	if prev := w.payments.byID[p.Prev]; prev != nil && hasVoted(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
+	holds := func(prev *payment) bool {
+		return hasVoted(prev) && (!w.evicts() || w.slotFreeAt(prev.Sender, prev.Seq, time.Now()))
+	}
+	if prev := w.payments.byID[p.Prev]; prev != nil && holds(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
 		return "its predecessor is of another generation"
 	}
 	path := w.predecessors(p)
