@@ -36,6 +36,8 @@ type Config struct {
 const (
 	// restFactor holds the steps to a tenth of one core.
 	restFactor = 9
+	// maxStep exceeds the processor time of any step. A longer one has waited, which must not interrupt the flood.
+	maxStep = 40 * time.Millisecond
 	// maxRequests and maxHeld limit the flood's own goroutines and sockets.
 	maxRequests = 256
 	maxHeld     = 4_096
@@ -67,7 +69,7 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		if err == nil {
 			err = cfg.Kind.step(f, ctx)
 		}
-		if wake.Sleep(ctx, max(cfg.Pause, restFactor*time.Since(began))) != nil {
+		if wake.Sleep(ctx, max(cfg.Pause, restFactor*min(time.Since(began), maxStep))) != nil {
 			break
 		}
 	}
