@@ -80,7 +80,9 @@ func (n *Node) answerSubmit(ctx context.Context, from PeerID, items [][]byte) ([
 	for i := range results {
 		code := ""
 		if r := results[i].Reject; r != nil {
-			code = string(r.Code)
+			if code = string(r.Code); r.Code == fastpay.InsufficientFunds {
+				n.budgets.Submit.Charge(from, quota.CostUnfunded-quota.CostRefusal)
+			}
 		} else {
 			n.budgets.Submit.Charge(from, quota.CostItem-quota.CostRefusal)
 		}

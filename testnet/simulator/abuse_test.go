@@ -72,8 +72,8 @@ func abuse(w *world, e event, d dice) {
 	}
 }
 
-// workSeries limits the work of one validator. The stranger offers 4,800 payments, of which its allowances admit 1,900, or
-// 3,000 sync requests, of which they admit 1,000.
+// workSeries limits the work of one validator. The stranger offers 4,800 payments, of which its allowances admit up to
+// 1,900, or 3,000 sync requests, of which they admit 1,000.
 var workSeries = [...]struct {
 	name   string
 	result string // the value of a label; empty for all

@@ -5,6 +5,9 @@ package quota
 const (
 	// CostRefusal is a payment that gets no vote: its signature, its storage and a read from the chain node.
 	CostRefusal = 250
+	// CostUnfunded replaces it for a payment without funds, which a wallet does not sign. It exceeds the work, because a
+	// full request delays all other payments while it is decided.
+	CostUnfunded = 2_500
 	// CostItem is a payment or a certificate in a response, or a lookup in the store.
 	CostItem = 4
 	// CostSignature is a note or a note key that is verified and stored.
