@@ -152,7 +152,7 @@ func (r *transferReader) firstBlock(ctx context.Context, present uint64) (first 
 			return true
 		}
 		header, failure := r.c.cfg.Transfers.HeaderByNumber(ctx, uint64(number))
-		if !errors.Is(failure, tempo.ErrUnavailable) { // a block that the node has pruned is an old one
+		if !tempo.IsAbsent(failure) { // a block that the node has pruned is an old one
 			err = failure
 		}
 		return int64(header.Time) >= oldest

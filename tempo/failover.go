@@ -12,19 +12,10 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
-const (
-	// primaryCheckInterval is how often the primary node is checked while a backup is active. A node takes about this
-	// long to restart.
-	primaryCheckInterval = 10 * time.Second
-	// maxPrimaryLag is how many blocks the primary node may be behind the highest block seen and still become active
-	// again. Blocks reach nodes at slightly different times, but a restarted node may be hours behind.
-	maxPrimaryLag = 8
-)
-
 var errOtherChain = errors.New("this node is on a different chain than the other nodes: correct its URL")
 
 // failover chooses between the primary node, which is first in all, and its backups. One node is active until it has
-// stopped responding for some time. It is safe for concurrent use.
+// stopped responding for some time, or [Follower.watchNodes] prefers another. It is safe for concurrent use.
 type failover struct {
 	all     []*node
 	opts    *Options
@@ -90,14 +81,25 @@ func (s *failover) switchLocked(next int) {
 	s.metrics.switches.Inc()
 }
 
-func (s *failover) switchToPrimary() {
+// prefer makes a node active. fault is the problem of the active one, or nil if it merely comes later in the list.
+func (s *failover) prefer(next int, fault error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.current > 0 {
+	switch {
+	case next == s.current:
+		return
+	case next == 0:
 		s.opts.Logger.Infow("primary chain node has recovered, switching back to it", "node", s.all[0].host, "instead of", s.all[s.current].host)
-		s.warned = false
-		s.switchLocked(0)
+	case fault != nil:
+		s.opts.Logger.Warnw("chain node is faulty, a backup is used", "node", s.all[s.current].host, "next", s.all[next].host, "error", fault)
 	}
+	s.warned = false
+	s.switchLocked(next)
+}
+
+// suspend prefers other nodes for a time, after a fault that a request for the latest block does not show.
+func (s *failover) suspend(n *node, length time.Duration) {
+	n.suspendedUntil.Store(max(n.suspendedUntil.Load(), s.opts.Now().Add(length).Unix()))
 }
 
 // checkIdentity returns an error if a node is on a different chain than the first node that responded.
@@ -133,45 +135,4 @@ func (c *Chain) identify(ctx context.Context, n *node) error {
 		return err
 	}
 	return c.failover.checkIdentity(n, chainIdentity{uint64(id), genesis.Hash})
-}
-
-// watchPrimary switches back to the primary node whenever that responds and has nearly caught up. It runs until ctx
-// ends, and returns at once if there are no backups.
-func (c *Chain) watchPrimary(ctx context.Context) {
-	if len(c.failover.all) == 1 {
-		return
-	}
-	for {
-		switched := c.failover.switched.Next()
-		var again <-chan time.Time
-		if c.failover.active() != c.failover.all[0] {
-			again = time.After(c.opts.checkPrimaryEvery)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-switched:
-		case <-again:
-			if err := c.checkPrimary(ctx); err != nil {
-				c.opts.Logger.Debugw("primary chain node has not recovered yet", "error", err)
-			} else {
-				c.failover.switchToPrimary()
-			}
-		}
-	}
-}
-
-// checkPrimary returns an error if the primary node is not ready to become active.
-func (c *Chain) checkPrimary(ctx context.Context) error {
-	var latest rpcHeader
-	if _, errs := c.exchangeWith(ctx, c.failover.all[0], []query{blockQuery(Latest, &latest)}); errs[0] != nil {
-		return errs[0]
-	}
-	if err := latest.check("the latest block"); err != nil {
-		return err
-	}
-	if seen := c.height.Load(); latest.Number+maxPrimaryLag < seen {
-		return fmt.Errorf("the node is at block %d, but the chain has reached block %d: %w", latest.Number, seen, ErrUnavailable)
-	}
-	return nil
 }

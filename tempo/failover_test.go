@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rpc"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -132,13 +133,13 @@ func TestBackupReplacesThePrimaryNode(t *testing.T) {
 		require.EqualValues(t, 4, a.Nonce)
 
 		before := c.primary.count("eth_chainId") + c.primary.count("eth_getBlockByNumber")
-		time.Sleep(10 * primaryCheckInterval)
+		time.Sleep(10 * nodeCheckInterval)
 		tried := c.primary.count("eth_chainId") + c.primary.count("eth_getBlockByNumber") - before
 		require.InDelta(t, 10, tried, 1, "the primary node is checked periodically")
 		c.requireNode("backup", 1)
 
 		c.primary.down(false)
-		time.Sleep(primaryCheckInterval + time.Second)
+		time.Sleep(nodeCheckInterval + time.Second)
 		c.requireNode("own", 2)
 		require.Equal(t, 1, c.logs.FilterMessage(backText).Len())
 		c.backup.down(true)
@@ -186,7 +187,6 @@ func TestBackupWithAnotherFinalBlock(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, func(c *cluster) {
 					c.backup.script(func() { c.backup.created = 1_000 }) // other blocks on the same genesis
-					c.backup.extendBy(height)
 				})
 				settle()
 				c.primary.extendBy(10)
@@ -194,6 +194,7 @@ func TestBackupWithAnotherFinalBlock(t *testing.T) {
 				settle()
 				c.primary.extend()
 				settle()
+				c.backup.extendBy(height)
 				c.primary.down(true)
 				c.primary.announce()
 				require.ErrorIs(t, <-c.done, ErrFinalityViolated)
@@ -250,12 +251,12 @@ func TestOwnNodeThatMustCatchUp(t *testing.T) {
 		c.primary.announce()
 		settle()
 		c.requireNode("backup", 1)
-		c.backup.extendBy(maxPrimaryLag + 1)
+		c.backup.extendBy(maxNodeLag + 1)
 		settle()
 		c.primary.down(false)
 		settle()
 		c.requireNode("backup", 1)
-		c.primary.copyChain(c.backup, 2)
+		c.primary.copyChain(c.backup, c.backup.head().Number)
 		settle()
 		c.requireNode("own", 2)
 	})
@@ -343,7 +344,7 @@ func TestBackupOverSockets(t *testing.T) {
 	primary, backup := newFakeNode(t), newFakeNode(t)
 	ownSocket, backupSocket := listen(t, primary, true), listen(t, backup, true)
 	c, err := Dial(t.Context(), "http://"+ownSocket.addr, Options{
-		Backups: []string{"ws://" + backupSocket.addr}, SwitchAfter: 50 * time.Millisecond, checkPrimaryEvery: 50 * time.Millisecond,
+		Backups: []string{"ws://" + backupSocket.addr}, SwitchAfter: 50 * time.Millisecond, checkNodesEvery: 50 * time.Millisecond,
 	})
 	require.NoError(t, err)
 	f, err := NewFollower(c, fastRetries())
@@ -383,4 +384,33 @@ func TestBackupOverSockets(t *testing.T) {
 	backupSocket.setDown(true)
 	block()
 	w.requireAt(primary, 1)
+}
+
+func TestBackupReplacesANodeThatStillResponds(t *testing.T) {
+	internal := rpcError{code: -32603, message: "internal error"}
+	failWith := func(err rpcError, methods ...string) func(*cluster) {
+		return func(c *cluster) { c.primary.script(func() { c.primary.fail = failing(err, methods...) }) }
+	}
+	for name, fault := range map[string]func(*cluster){
+		"stuck":        func(c *cluster) { c.backup.extend() },
+		"behind":       func(c *cluster) { c.backup.extendBy(2 * maxNodeLag) },
+		"errors":       failWith(internal),
+		"no logs":      failWith(internal, "eth_getLogs"),
+		"rate limited": failWith(rpcError{code: 429, message: "compute units exceeded"}),
+		"pruned":       func(c *cluster) { c.chain.markPruned(tx76.Slot{}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t, nil)
+				settle()
+				c.requireNode("own", 0)
+				if fault(c); c.backup.head().Number == 0 {
+					c.extendBoth(payment{from: account(1), to: account(2), amount: 1})
+				}
+				time.Sleep(25 * time.Second)
+				c.requireNode("backup", 1)
+				c.requireAt(c.backup, 1)
+			})
+		})
+	}
 }

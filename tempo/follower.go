@@ -155,7 +155,7 @@ func (f *Follower) Run(ctx context.Context, handle func(Update) error) error {
 		return nil
 	})
 	group.Go(func() error {
-		f.chain.watchPrimary(ctx)
+		f.watchNodes(ctx)
 		return nil
 	})
 	group.Go(func() error { return f.follow(ctx, handle, heads) })

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"sync/atomic"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
@@ -20,8 +22,9 @@ import (
 // httpTransport sends JSON-RPC requests over HTTP. go-ethereum's client scans and copies each response several times,
 // which for the logs of a busy chain costs more than processing them.
 type httpTransport struct {
-	url    string
-	client *http.Client
+	url     string
+	client  *http.Client
+	retryAt atomic.Pointer[time.Time] // from the last Retry-After header
 
 	closing context.Context // its cancellation aborts pending requests
 	stop    context.CancelFunc
@@ -55,20 +58,33 @@ func (p *httpTransport) roundTrip(ctx context.Context, queries []query, response
 		return err
 	}
 	text, err := p.post(ctx, request)
-	if errors.Is(err, errTooLarge) && len(queries) > 1 {
-		text, err = []byte("[]"), nil
-	}
 	if err != nil {
 		return err
 	}
 	return readResponses(text, responses)
 }
 
-// errTooLarge means that the node rejected the size of a request. A smaller batch may succeed.
-var errTooLarge = errors.New("the request is too large for the node")
+// tooLarge stands for status 413 without a JSON-RPC error, as a proxy sends it.
+const tooLarge = `{"error":{"code":-32005,"message":"the request is too large for the node"}}`
+
+// maxRetryAfter keeps one wrong header from disabling a node for long.
+const maxRetryAfter = 10 * time.Minute
+
+// retryAfter parses a Retry-After header. It returns 0 if that is invalid.
+func retryAfter(header string) (wait time.Duration) {
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
+		wait = time.Duration(seconds) * time.Second
+	} else if at, err := http.ParseTime(header); err == nil {
+		wait = time.Until(at)
+	}
+	return min(wait, maxRetryAfter)
+}
 
 // post sends a request and returns the response body.
 func (p *httpTransport) post(ctx context.Context, request []byte) ([]byte, error) {
+	if at := p.retryAt.Load(); at != nil && time.Now().Before(*at) {
+		return nil, fmt.Errorf("it accepts no request for another %s", time.Until(*at).Round(time.Second))
+	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url, bytes.NewReader(request))
 	if err != nil {
 		return nil, err
@@ -81,13 +97,22 @@ func (p *httpTransport) post(ctx context.Context, request []byte) ([]byte, error
 	}
 	defer response.Body.Close()
 	text, err := readBody(response)
-	switch {
-	case response.StatusCode == http.StatusRequestEntityTooLarge:
-		return nil, errTooLarge
-	case response.StatusCode/100 != 2:
-		return nil, errors.New(response.Status) // the body is usually an HTML page
+	status := response.StatusCode
+	if status/100 == 2 {
+		return text, err
 	}
-	return text, err
+	if wait := retryAfter(response.Header.Get("Retry-After")); wait > 0 {
+		p.retryAt.Store(new(time.Now().Add(wait)))
+	}
+	// Providers report limits on ranges and batches as JSON-RPC errors with these statuses.
+	limit := status == http.StatusBadRequest || status == http.StatusRequestEntityTooLarge || status == http.StatusUnprocessableEntity
+	switch {
+	case limit && jx.Valid(text) && bytes.Contains(text, []byte(`"jsonrpc"`)):
+		return text, nil
+	case status == http.StatusRequestEntityTooLarge:
+		return []byte(tooLarge), nil
+	}
+	return nil, errors.New(response.Status) // the body is usually an HTML page
 }
 
 // readBody reads a response body completely, which allows the connection to be reused.
@@ -163,8 +188,12 @@ func readResponses(text []byte, responses []response) (err error) {
 	switch {
 	case len(responses) == 1:
 		err = read(d)
-	case d.Next() == jx.Object:
-		err = d.Skip() // an error for the whole batch
+	case d.Next() == jx.Object: // an error for the whole batch
+		var whole response
+		_, whole, err = readResponse(d)
+		if nodeErr, ok := errors.AsType[*nodeError](whole.err); ok && nodeErr.rateLimited() {
+			return nodeErr
+		}
 	default:
 		err = d.Arr(func(d *jx.Decoder) error {
 			if d.Next() == jx.Null {

@@ -49,15 +49,15 @@ func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 }
 
 // logs returns the matching logs of the blocks from..to, in order. refused reports an error that a shorter range may
-// avoid; [Chain.logRange] has then been reduced. Any error response counts, because nodes limit range, response size
-// and time with different codes and texts.
+// avoid; [Chain.logRange] has then been reduced. Any error response but a rate limit counts, because nodes limit
+// range, response size and time with different codes and texts.
 func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (found logList, refused bool, err error) {
 	n := c.failover.active()
 	span := to - from + 1
 	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, &found})
 	if err != nil {
-		_, answered := errors.AsType[*nodeError](err)
-		refused = answered && from < to && !errors.Is(err, errUnsupported)
+		nodeErr, answered := errors.AsType[*nodeError](err)
+		refused = answered && from < to && !nodeErr.rateLimited() && !errors.Is(err, errUnsupported)
 		if refused {
 			n.logRange.Store(span / 2)
 		}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync/atomic"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rpc"
@@ -25,12 +26,16 @@ type node struct {
 	// batch estimates how many calls the node accepts in one request. It is halved when the node rejects a batch, and
 	// grows when it accepts one.
 	batch atomic.Int32
+	// growAfter is the Unix time before which batch does not grow.
+	growAfter atomic.Int64
 
 	// logRange estimates how many blocks the node accepts in one eth_getLogs call. It adapts like batch.
 	logRange atomic.Uint64
 
 	// identified is set once the node is known to be on the same chain as the others.
 	identified atomic.Bool
+	// suspendedUntil is the Unix time until which other working nodes are preferred.
+	suspendedUntil atomic.Int64
 }
 
 // newNode returns the node at rawURL without connecting to it. It subscribes to heads at announceURL or, if that is
@@ -86,6 +91,14 @@ func connectedNode(client *rpc.Client) *node {
 	n := &node{host: "this process", calls: l, heads: l}
 	n.batch.Store(maxBatch)
 	return n
+}
+
+// send sends one request. An error means that no response arrived.
+func (n *node) send(ctx context.Context, queries []query, timeout time.Duration) ([]response, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	responses := make([]response, len(queries))
+	return responses, n.calls.roundTrip(ctx, queries, responses)
 }
 
 func (n *node) close() {

@@ -29,8 +29,9 @@ type Options struct {
 	RequestTimeout time.Duration
 
 	// Backups are the URLs of further nodes of the same chain, in the format of [Dial]. When the active node stops
-	// responding, the next one replaces it, and the primary node follows the last backup. A running [Follower] switches
-	// back once the primary node responds and has caught up. All nodes are trusted equally: if any returns a different
+	// responding, the next one replaces it, and the primary node follows the last backup. A running [Follower] compares
+	// all nodes every 10 s, and uses the first that is not stuck, behind, failing or short of required receipts.
+	// All nodes are trusted equally: if any returns a different
 	// hash for a final block, that is [ErrFinalityViolated]. A node is not used if its chain id or genesis block
 	// differs from that of the first node that responded.
 	Backups []string
@@ -43,8 +44,8 @@ type Options struct {
 	// of 3 s covers several polls, so a node that is down causes a switch but a reset connection does not.
 	SwitchAfter time.Duration
 
-	// checkPrimaryEvery lets tests shorten primaryCheckInterval.
-	checkPrimaryEvery time.Duration
+	// checkNodesEvery lets tests shorten nodeCheckInterval.
+	checkNodesEvery time.Duration
 
 	// LogRange is the largest number of blocks in one eth_getLogs call. Nodes have their own limits, commonly 10,000 or
 	// more. A rejected range is halved until the node accepts it, and later calls start from the accepted size.
@@ -90,8 +91,8 @@ func (o Options) withDefaults() Options {
 	if o.SwitchAfter <= 0 {
 		o.SwitchAfter = defaultSwitchAfter
 	}
-	if o.checkPrimaryEvery <= 0 {
-		o.checkPrimaryEvery = primaryCheckInterval
+	if o.checkNodesEvery <= 0 {
+		o.checkNodesEvery = nodeCheckInterval
 	}
 	if o.LogRange == 0 {
 		o.LogRange = defaultLogRange

@@ -47,7 +47,7 @@ func TestOptionsTakeEffect(t *testing.T) {
 	core, logs := observer.New(zap.DebugLevel)
 	epoch := time.Unix(1_800_000_000, 0)
 	opts := Options{
-		Vault: common.Address{1}, RequestTimeout: 3 * time.Second, SwitchAfter: time.Second, checkPrimaryEvery: time.Second, Backups: []string{"http://127.0.0.1:1"}, Heads: "ws://127.0.0.1:1", LogRange: 7, Outcomes: noOutcomes{}, FirstBlock: 11, OutcomeCache: 2,
+		Vault: common.Address{1}, RequestTimeout: 3 * time.Second, SwitchAfter: time.Second, checkNodesEvery: time.Second, Backups: []string{"http://127.0.0.1:1"}, Heads: "ws://127.0.0.1:1", LogRange: 7, Outcomes: noOutcomes{}, FirstBlock: 11, OutcomeCache: 2,
 		Now: func() time.Time { return epoch }, Registerer: prometheus.NewRegistry(), Logger: zap.New(core).Sugar(),
 	}
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(opts)) {

@@ -3,7 +3,6 @@ package tempo
 import (
 	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -69,7 +68,7 @@ func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 		}
 		var r receipt
 		err = c.call(ctx, receiptQuery(tx, &r))
-		if _, answered := errors.AsType[*nodeError](err); answered && errors.Is(err, ErrUnavailable) {
+		if IsAbsent(err) {
 			return false, nil // some nodes return an error instead of null
 		}
 		return r.found, err
@@ -103,6 +102,7 @@ func (c *Chain) isPruned(slot tx76.Slot) bool {
 func (c *Chain) markPruned(slot tx76.Slot) {
 	n := c.failover.active()
 	c.pruned.Add(slot, prunedOutcome{n, c.opts.Now().Add(prunedRetryDelay)})
+	c.failover.suspend(n, prunedRetryDelay)
 	c.opts.Logger.Warnw("cannot find an account's last transaction: the node has pruned its receipt", "account", slot.Owner, "node", n.host)
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/go-faster/jx"
 )
@@ -14,15 +15,6 @@ import (
 // maxBatch is the largest number of calls in one request. Nodes limit a batch to about 1,000 calls and its response to
 // about 25 MB; 100 payment receipts stay far below both. Batches shrink for a node with lower limits.
 const maxBatch = 100
-
-// JSON-RPC error codes that the client distinguishes.
-const (
-	codeRevert        = 3      // eth_call: the execution reverted
-	codeInvalid       = -32600 // JSON-RPC 2.0: invalid request
-	codeUnknownMethod = -32601 // JSON-RPC 2.0
-	codeTimeout       = -32002 // the request timed out on the node
-	codeLimitExceeded = -32005 // EIP-1474: too many requests, or too large ones
-)
 
 // query is one JSON-RPC call. into receives its result, and is a [resultReader] or a pointer for json.Unmarshal. If
 // into points to a pointer, a null result leaves that nil.
@@ -41,35 +33,6 @@ type resultReader interface {
 type response struct {
 	result json.RawMessage
 	err    error
-}
-
-// nodeError is a JSON-RPC error object from the node. It matches ErrUnreachable if the node is overloaded, ErrBadAnswer
-// if the node considers the request invalid, and ErrUnavailable otherwise. Some methods reclassify it.
-type nodeError struct {
-	code    int
-	message string
-	data    any // nil if the error object has no data
-}
-
-// kind returns the sentinel error that e matches.
-func (e *nodeError) kind() error {
-	switch e.code {
-	case codeTimeout, codeLimitExceeded:
-		return ErrUnreachable
-	case codeInvalid:
-		return ErrBadAnswer
-	}
-	return ErrUnavailable
-}
-
-// Error implements error.
-func (e *nodeError) Error() string {
-	return fmt.Sprintf("%v: node says %q (code %d)", e.kind(), e.message, e.code)
-}
-
-// Is matches the error's kind, and errUnsupported for an unknown method.
-func (e *nodeError) Is(target error) bool {
-	return target == e.kind() || target == errUnsupported && e.code == codeUnknownMethod
 }
 
 var errMissingResult = errors.New("the node's response has no result for this call")
@@ -126,19 +89,16 @@ func (c *Chain) exchangeWith(ctx context.Context, n *node, queries []query) (int
 
 // sendBatch sends as many queries as the node accepts in one request.
 func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, []error) {
-	limited, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout)
-	defer cancel()
 	size := int(n.batch.Load())
 	for {
 		queries = queries[:min(len(queries), size)]
-		responses := make([]response, len(queries))
-		failed := n.calls.roundTrip(limited, queries, responses)
-		if failed == nil && len(queries) > 1 && batchRejected(responses) {
+		responses, failed := n.send(ctx, queries, c.opts.RequestTimeout)
+		if len(queries) > 1 && (failed == nil && batchRejected(ctx, responses) || c.batchIgnored(ctx, n, failed)) {
 			size = len(queries) / 2
 			n.batch.Store(int32(size))
 			continue
 		}
-		if failed == nil && len(queries) == size && size < maxBatch {
+		if failed == nil && len(queries) == size && size < maxBatch && c.opts.Now().Unix() >= n.growAfter.Load() {
 			n.batch.Store(int32(size) + 1)
 		}
 		errs := make([]error, len(queries))
@@ -162,9 +122,32 @@ func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, [
 }
 
 // batchRejected reports whether the node rejected a batch for its size. Nodes signal this inconsistently: some respond
-// to the first call only, others to none.
-func batchRejected(responses []response) bool {
-	return slices.ContainsFunc(responses, func(a response) bool { return errors.Is(a.err, errMissingResult) })
+// to the first call only, others to none, and others return errors.
+func batchRejected(ctx context.Context, responses []response) bool {
+	return slices.ContainsFunc(responses, func(r response) bool {
+		if r.err == nil {
+			return false
+		}
+		nodeErr, stated := errors.AsType[*nodeError](classify(ctx, r.err))
+		return errors.Is(r.err, errMissingResult) || stated && nodeErr.refusesBatch()
+	})
+}
+
+// growthPause is the time for which batches do not grow after one was ignored, because each such batch costs a timeout.
+const growthPause = time.Hour
+
+// batchIgnored reports whether a batch has timed out on a WebSocket that still answers a single call. A node's error for
+// a whole batch has no id, and go-ethereum's client discards it.
+func (c *Chain) batchIgnored(ctx context.Context, n *node, failed error) bool {
+	if socket, ok := n.calls.(*rpcConn); !ok || socket.dial == nil || !errors.Is(failed, context.DeadlineExceeded) {
+		return false
+	}
+	responses, err := n.send(ctx, []query{{method: "eth_chainId"}}, c.opts.RequestTimeout/5)
+	if err != nil || responses[0].err != nil {
+		return false
+	}
+	n.growAfter.Store(c.opts.Now().Add(growthPause).Unix())
+	return true
 }
 
 func decode(result json.RawMessage, into any) (err error) {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -67,12 +65,10 @@ func (c *Chain) SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []er
 
 // classifyRejection returns the sentinel error for a node's rejection of a transaction.
 func classifyRejection(nodeErr *nodeError) error {
-	text := strings.ToLower(nodeErr.message)
-	contains := func(known string) bool { return strings.Contains(text, known) }
 	switch {
-	case slices.ContainsFunc(checkNonceTexts, contains):
+	case nodeErr.mentions(checkNonceTexts...):
 		return ErrCheckNonce
-	case slices.ContainsFunc(outbidTexts, contains):
+	case nodeErr.mentions(outbidTexts...):
 		return ErrOutbid
 	}
 	return ErrRefused
