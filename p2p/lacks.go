@@ -14,7 +14,7 @@ import (
 type Lack string
 
 const (
-	LackVotes Lack = "vote"   // it has halted, is abstaining, or has been recovering for a long time
+	LackVotes Lack = "vote"   // it does not vote, for a reason other than a normal start
 	LackFees  Lack = "settle" // its sponsor cannot pay the chain fee of a payment
 )
 

@@ -87,7 +87,9 @@ func (g *gossipRouter) check(c *fastpay.Committee, kind gossip.Kind, from PeerID
 	case gossip.Cert:
 		origin.author, err = g.checkVotes(c, from, data)
 	case gossip.Head:
-		if err = g.checkHead(c, from, data); err == nil && g.lacks.record(c, from, data, decodeLacks(extra)) {
+		// A validator that restarts with a lagging node sends older Heads than before.
+		err = g.checkHead(c, from, data)
+		if (err == nil || errors.Is(err, fastpay.ErrKnown)) && g.lacks.record(c, from, data, decodeLacks(extra)) {
 			g.changed()
 		}
 	case gossip.Evidence:

@@ -60,7 +60,7 @@ func TestAggregatorAfterAWrongClock(t *testing.T) {
 		defer v.close(t)
 		pay(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
 		waitBlocks(t, ctx, v.Peer("olivia"), 3)
-		require.Equal(t, health.Down, conditionOf(t, v.Peer("olivia"), "clock").Severity)
+		require.Equal(t, health.Degraded, conditionOf(t, v.Peer("olivia"), "clock").Severity)
 
 		skew = 0
 		v.restart(t, "olivia", v.crash(t, "olivia"))

@@ -126,6 +126,8 @@ func (v *Validator) askSigner(ctx context.Context, seat seat, ids []fastpay.ID, 
 	if own := v.caps.localKey; own != nil {
 		return fastpay.SignBatch(seat.committee, seat.index, ids, own.key)
 	}
+	v.signing.Begin()
+	defer v.signing.End()
 	signature, err := v.caps.signVotes(ctx, seat.committee, len(ids), root)
 	if err != nil {
 		return nil, fmt.Errorf("signing votes: %w", err)

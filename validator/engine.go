@@ -63,6 +63,8 @@ type engine struct {
 	cursor   uint64             // the version of the Board that has been applied
 	refusals []p2p.Refusal      // of the current batch of decisions, for the payers
 
+	missed       *missedVotes
+	mayVote      func(common.Hash) (<-chan struct{}, error) // see [Validator.MayVote]
 	sendRefusals func([]p2p.Refusal)
 	charge       func(p2p.PeerID) // see [p2p.Node.Charge]
 }
@@ -211,6 +213,9 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 		}
 		return false
 	}
+	if !req.isRetry() {
+		e.missed.add(id)
+	}
 	promise, err := seat.ledger.Decide(req.tx, e.snap, e.now())
 	var need *fastpay.NeedError
 	switch {
@@ -279,11 +284,8 @@ func (e *engine) mayDecide(s *seatState) error {
 	if e.halted() != nil {
 		return e.stoppedError()
 	}
-	if s.closed != nil {
-		return fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, s.closed)
-	}
-	if e.snap == nil {
-		return fmt.Errorf("%w: this validator's node has not reported a finalized block yet", fastpay.TemporaryUnavailable)
+	if _, reason := e.mayVote(s.committee.ID()); reason != nil {
+		return fmt.Errorf("%w: %w", fastpay.TemporaryUnavailable, reason)
 	}
 	return nil
 }
@@ -302,6 +304,9 @@ func (e *engine) refuse(req request, err error) {
 	reject := fastpay.RejectOf(err)
 	e.metrics.rejected.WithLabelValues(string(reject.Code)).Inc()
 	e.traceDecision(req, reject.Code)
+	if !req.isRetry() && reject.Code != fastpay.TemporaryUnavailable {
+		e.missed.excuse(req.tx.ID())
+	}
 	answer(req.reply, p2p.SubmitResult{ID: req.tx.ID(), Reject: reject})
 	if !req.received.IsZero() && req.reply == nil && reportAtOnce(reject) {
 		e.refusals = append(e.refusals, p2p.Refusal{ID: req.tx.ID(), Tx: req.tx, Reject: *reject})
@@ -349,6 +354,7 @@ func answer(reply chan<- p2p.SubmitResult, res p2p.SubmitResult) {
 
 // answerSigned sends signed votes to the requests that wait for them.
 func (e *engine) answerSigned(ids []fastpay.ID) {
+	e.missed.reset()
 	e.replica.Read(func(b *fastpay.Board) {
 		for _, id := range ids {
 			waiting := e.signing[id]
@@ -373,6 +379,7 @@ func (e *engine) answerSigned(ids []fastpay.ID) {
 
 // pin bases further decisions on a newer finalized block, and retries the pooled payments.
 func (e *engine) pin(u tempo.Update) {
+	e.status.setChain(nil)
 	e.announce(u)
 	if e.snap != nil && u.Finalized.Number <= e.header.Number {
 		return
@@ -409,7 +416,7 @@ func (e *engine) forget(used []tx76.Outcome) {
 	})
 }
 
-// announce passes the node's newest view to publishHeads.
+// announce passes the node's newest view to publishHeads. Until the engine's first block, followChain calls it.
 func (e *engine) announce(u tempo.Update) {
 	now := u.Finalized.Time + uint64(max(e.cfg.Now().Sub(u.FinalizedSeen), 0)/time.Second)
 	view := fastpay.HeadView{

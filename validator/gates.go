@@ -1,6 +1,7 @@
 package validator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,13 +17,29 @@ var ErrNoSeat = errors.New("this validator is not a member of the committee")
 
 // gates publishes whether this validator signs for each committee. It is safe for concurrent use.
 type gates struct {
-	mu      sync.Mutex            // guards reasons
+	mu      sync.Mutex            // guards reasons and chain
 	reasons map[common.Hash]error // why nothing is signed, by committee; nil if signing is enabled
+	chain   error                 // why no block is pinned, or nil
 	changed wake.Broadcast
 }
 
 func newGates() *gates {
-	return &gates{reasons: make(map[common.Hash]error)}
+	return &gates{reasons: make(map[common.Hash]error), chain: errNoBlock}
+}
+
+var (
+	errNoBlock    = errors.New("this validator's node has not reported a finalized block yet")
+	errNodeBehind = errors.New("this validator's node has not reached the finalized block of its last run")
+)
+
+// setChain records why no block is pinned, or that one is.
+func (g *gates) setChain(reason error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !errors.Is(g.chain, reason) {
+		g.chain = reason
+		g.changed.Notify()
+	}
 }
 
 // errAbstain marks a committee for which this validator must never sign again.
@@ -60,15 +77,24 @@ func (v *Validator) MaySign(committee common.Hash) (changed <-chan struct{}, rea
 	return v.gates.changed.Next(), reason
 }
 
-// AwaitSigning waits until this validator signs for a committee. If the validator does not sign, it returns the reason:
+// MayVote is like [Validator.MaySign], but also requires a block on which to decide. The validator refuses every new payment
+// exactly if it returns a reason.
+func (v *Validator) MayVote(committee common.Hash) (changed <-chan struct{}, reason error) {
+	changed, reason = v.MaySign(committee)
+	v.gates.mu.Lock()
+	defer v.gates.mu.Unlock()
+	return changed, cmp.Or(reason, v.gates.chain)
+}
+
+// AwaitSigning waits until this validator votes for a committee. If the validator does not sign, it returns the reason:
 // immediately if that is permanent, otherwise when ctx ends.
 func (v *Validator) AwaitSigning(ctx context.Context, committee common.Hash) error {
 	for {
-		changed, reason := v.MaySign(committee)
+		changed, reason := v.MayVote(committee)
 		switch {
 		case reason == nil:
 			return nil
-		case !errors.Is(reason, errRecovering) && !errors.Is(reason, errUnregistered):
+		case errors.Is(reason, errAbstain), errors.Is(reason, ErrNoSeat), v.halt.get() != nil:
 			return fmt.Errorf("this validator does not sign: %w", reason)
 		}
 		select {

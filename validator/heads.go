@@ -41,6 +41,7 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 	if seat == nil {
 		return nil // not a member in this epoch
 	}
+	v.node.Lacks(v.shortages()...)
 	signature, err := v.cfg.Signer.SignHead(ctx, committee, seat.index, view)
 	if err != nil {
 		return err
@@ -52,6 +53,5 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 	if err := v.replica.GossipHead("", head); err != nil {
 		return nil // a newer head is already published
 	}
-	v.node.Lacks(v.shortages()...)
 	return v.node.PublishHead(ctx, head)
 }

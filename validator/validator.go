@@ -38,6 +38,9 @@ type Validator struct {
 
 	registrations registrations
 
+	missed  missedVotes
+	signing wake.Progress // of requests to the signer
+
 	election *election // nil if this validator takes no part in committee changes; owned by followChain
 
 	genesis common.Hash
@@ -143,7 +146,7 @@ func New(cfg Config) (*Validator, error) {
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
 		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, status: v.gates,
-		settler: v.settler, accounts: v.caps.accounts,
+		settler: v.settler, accounts: v.caps.accounts, mayVote: v.MayVote, missed: &v.missed,
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
 		commits:  make(chan []*fastpay.Promise),
@@ -242,8 +245,13 @@ func (v *Validator) followChain(ctx context.Context) error {
 	err := v.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(v.replica, u)
 		ok, err := v.reached(ctx, u.Finalized)
-		if err != nil || !ok {
+		if err != nil {
 			return err
+		}
+		if !ok {
+			v.gates.setChain(errNodeBehind)
+			v.engine.announce(u) // the Head reports that this validator does not vote
+			return nil
 		}
 		if err := v.election.follow(ctx, &u); errors.Is(err, replica.ErrStoreFailed) {
 			v.halt.set(err) // it still settles payments

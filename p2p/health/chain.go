@@ -13,9 +13,8 @@ const (
 	// slowFinality is the number of blocks by which finality may lag.
 	slowFinality = 3
 	// maxSkew is the allowed difference between this machine's clock and the chain's. The protocol does not depend on
-	// the clock, but logs, TLS certificates and users do. At criticalSkew a peer may start in the wrong epoch.
-	maxSkew      = time.Minute
-	criticalSkew = time.Hour
+	// the clock, but logs, TLS certificates and users do.
+	maxSkew = time.Minute
 )
 
 const checkNodeRemedy = "check that the chain node is running and that chain.rpc in config.toml points to it"
@@ -93,23 +92,20 @@ func Uncertified(node string) Finding {
 // Clock checks this machine's clock against the arrival time of a block, which is up to one block time after the
 // block's timestamp.
 func Clock(block Block, seen time.Time, blockTime time.Duration, was Severity) Finding {
-	const remedy = "set the clock, for example with NTP"
+	const remedy = "set the clock, for example with NTP; if it is right, check whether the chain node is behind"
 	skew := seen.Sub(block.timestamp())
 	direction := "ahead of"
 	if skew < 0 {
 		direction = "behind"
 	}
-	severity, allowed := Degraded, maxSkew
+	allowed := maxSkew
 	if was != OK {
 		allowed -= maxSkew / 10
 	}
-	switch {
-	case skew.Abs() > criticalSkew+blockTime:
-		severity = Down
-	case skew <= allowed+blockTime && skew >= -allowed:
+	if skew <= allowed+blockTime && skew >= -allowed {
 		return Good("this machine's clock agrees with the chain's: block %d arrived %s after its timestamp", block.Number, skew.Round(10*time.Millisecond))
 	}
-	return Bad(severity, remedy, "this machine's clock is %s %s the chain's", skew.Abs().Round(time.Second), direction)
+	return Bad(Degraded, remedy, "this machine's clock is %s %s the chain's", skew.Abs().Round(time.Second), direction)
 }
 
 const (

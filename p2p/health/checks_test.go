@@ -53,7 +53,7 @@ func TestChainIsChecked(t *testing.T) {
 		"still behind":                {clock(-time.Minute, Degraded), Degraded, "1m0s behind the chain's"},
 		"ahead":                       {clock(66*time.Second, OK), Degraded, "1m6s ahead of the chain's"},
 		"behind":                      {clock(-61*time.Second, OK), Degraded, "1m1s behind the chain's"},
-		"of another time":             {clock(-2*time.Hour, OK), Down, "2h0m0s behind"},
+		"of another time":             {clock(-2*time.Hour, OK), Degraded, "2h0m0s behind"},
 	})
 }
 

@@ -22,6 +22,9 @@ const (
 	Down     Severity = "down"     // payments do not work here, or the peer cannot perform its role
 )
 
+// MaxStall is the time after which a write or a signature that is still in progress counts as a failure.
+const MaxStall = 10 * time.Second
+
 // Finding is the result of a health check.
 type Finding struct {
 	Severity Severity

@@ -73,7 +73,7 @@ func (w *monitor) chain(health.Severity) health.Finding {
 func (w *monitor) backup(health.Severity) health.Finding {
 	node, backup := w.Chain.Node()
 	if backup {
-		return health.Bad(health.Degraded, "check the primary chain node (chain.rpc)", "the primary chain node is not responding or is behind; using the backup at %s", node)
+		return health.Bad(health.Degraded, "check the primary chain node (chain.rpc)", "the primary chain node is failing or behind; using the backup at %s", node)
 	}
 	return health.Good("using the primary chain node at %s", node)
 }
@@ -291,6 +291,9 @@ func (w *monitor) store(health.Severity) health.Finding {
 	}
 	if err != nil {
 		return health.Bad(health.Down, "fix the disk and restart the peer", "%v", err)
+	}
+	if stalled := w.Store.Stalled(); stalled > health.MaxStall {
+		return health.Bad(health.Down, "check the disk: the peer continues when it responds", "a write has been in progress for %s", stalled.Round(time.Second))
 	}
 	return health.Good("the store is working")
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -52,6 +53,8 @@ type Store struct {
 	// applyMu is held while Pebble applies a write, but not during the disk sync. After a disk failure Pebble may panic
 	// with its own lock held. The next writer must then see the failed store instead of waiting for that lock.
 	applyMu sync.Mutex
+
+	applying, syncing wake.Progress
 
 	// Pebble panics if it is used after Close, so Close waits for the calls in progress and later ones fail.
 	callsMu sync.Mutex
@@ -255,9 +258,14 @@ func (s *Store) Commit(w *Write, sync bool) error {
 	return s.await(w, sync)
 }
 
+// Stalled returns the time for which the disk has left writes unfinished, or 0.
+func (s *Store) Stalled() time.Duration { return max(s.applying.Stalled(), s.syncing.Stalled()) }
+
 // await completes an applied write. With sync it waits until the write is on disk.
 func (s *Store) await(w *Write, sync bool) error {
 	if sync {
+		s.syncing.Begin()
+		defer s.syncing.End()
 		if err := w.batch.SyncWait(); err != nil {
 			s.fail(err)
 		}
@@ -274,6 +282,8 @@ func (s *Store) await(w *Write, sync bool) error {
 
 // apply makes the changes visible and queues them for the disk.
 func (s *Store) apply(w *Write, sync bool) error {
+	s.applying.Begin()
+	defer s.applying.End()
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	if err := s.enter(); err != nil {

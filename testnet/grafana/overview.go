@@ -28,7 +28,7 @@ func overview() Dashboard {
 				{
 					Title: "Lead, median", Kind: Stat, Unit: Seconds, Width: 4,
 					Description: "Time from a QC to the next block. Negative if the block came first.",
-					Steps:       []Step{{-1, Red}, {0, Amber}, {.25, Green}},
+					Steps:       []Step{{-1, Red}, {0, Green}},
 					Queries:     []Query{{Expr: quantile(.5, "allegro_qc_lead_seconds")}},
 				},
 				{

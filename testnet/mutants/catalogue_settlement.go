@@ -23,6 +23,8 @@ var settlement = []mutant{
 	behavior("turns-rotate", "4.7: the turn passes to the next validator",
 		turns.replace("hasRotatingTurn", "uint64(first)+u.turns", "uint64(first)")),
 	behavior("turns-skip-down", "4.7: validators that are down get no turn", turns.always("readRoster", "m.Reached()")),
+	behavior("lack-vote", "3: a validator reports that it does not vote",
+		file("validator/health.go").skip("shortages", "out = append(out, p2p.LackVotes)")),
 	behavior("lack-settle", "4.7: a validator reports that it cannot pay",
 		file("validator/health.go").never("shortages", "v.settler.CannotPay()")),
 	behavior("urgent", "4.7: every validator submits near the deadline",

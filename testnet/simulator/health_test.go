@@ -102,11 +102,14 @@ func (w *world) stallAt(h *host) (stall, condition string) {
 }
 
 // checkLacks checks that a peer knows which of its validators have had an empty sponsor for longer than the interval of
-// Heads. mu must be held.
+// Heads, and that a validator announces a hanging disk. mu must be held.
 func (w *world) checkLacks(h *host, e *epoch, members []p2p.MemberInfo) {
 	from, now := time.Now().Add(-w.viewLag()-11*time.Second), time.Now()
 	for _, m := range members {
 		v := e.members[m.Index]
+		if m.Self && len(w.epochs) == 1 && len(h.boots) == 1 && h.original == nil && h.boot().store.Stalled() > 22*time.Second && !slices.Contains(m.Lacks, p2p.LackVotes) {
+			w.failLocked(checkAlarm, "%s does not announce that its disk keeps it from voting", h.name)
+		}
 		if m.Subscribed && len(w.epochs) == 1 && v.awake(from, now) && h.awake(from, now) &&
 			w.chain.periods(addressOf(v.account), penniless).cover(from, now) && !slices.Contains(m.Lacks, p2p.LackFees) {
 			w.failLocked(checkAlarm, "%s has not reported to %s that its sponsor is empty", v.name, h.name)

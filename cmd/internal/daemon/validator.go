@@ -69,7 +69,7 @@ func (v *validatorRole) rotateVoteKey(ctx context.Context) error {
 
 func (v *validatorRole) describe(doc *api.Self) {
 	s := v.server
-	_, reason := v.MaySign(s.Committee().ID())
+	_, reason := v.MayVote(s.Committee().ID())
 	if doc.Running.Signing = new(reason == nil); reason != nil {
 		doc.Running.WhyNot = new(reason.Error())
 	}

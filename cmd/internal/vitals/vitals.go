@@ -19,7 +19,7 @@ var All = []vital{
 	{"payments included", total("allegro_tx_stage_total").of("stage", "INCLUDED"), unitCount, nil, nil},
 	{"payments refused", total("allegro_tx_rejected_total"), unitCount, nil, nil},
 	{"QC latency", histogram{name: "allegro_qc_latency_seconds"}, unitSeconds, above(ofTail, 0.1), above(ofTail, 1)},
-	{"QC lead to the next block", histogram{name: "allegro_qc_lead_seconds", low: true}, unitSeconds, below(ofTail, 0.25), below(ofMedian, 0.25)},
+	{"QC lead to the next block", histogram{name: "allegro_qc_lead_seconds", low: true}, unitSeconds, below(ofTail, 0), below(ofMedian, 0)},
 	{"QCs before the next block", share{of: histogram{name: "allegro_qc_lead_seconds"}}, unitRatio, below(ofValue, 0.99), below(ofValue, 0.9)},
 	{"votes received", total("allegro_cert_received_total"), unitCount, nil, nil},
 	{"votes signed", total("allegro_cert_issued_total"), unitCount, nil, nil},

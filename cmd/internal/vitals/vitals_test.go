@@ -187,23 +187,24 @@ func TestVitalsInATable(t *testing.T) {
 	}
 }
 
-// A short lead is bad, so the thresholds apply to the 1st percentile and the median.
+// Only a negative lead is bad, because a QC forms at any time between two blocks.
 func TestVitalsOfALead(t *testing.T) {
 	lead := func(short, all int) Line {
 		return vitalIn(t, Read(nil, parse(t, fmt.Sprintf(`# TYPE allegro_qc_lead_seconds histogram
-allegro_qc_lead_seconds_bucket{le="0.1"} %d
-allegro_qc_lead_seconds_bucket{le="1"} %d
+allegro_qc_lead_seconds_bucket{le="-0.1"} %d
+allegro_qc_lead_seconds_bucket{le="0"} %d
+allegro_qc_lead_seconds_bucket{le="0.25"} %d
 allegro_qc_lead_seconds_bucket{le="+Inf"} %d
 allegro_qc_lead_seconds_sum 1
 allegro_qc_lead_seconds_count %d
-`, short, all, all, all)), 0), "QC lead to the next block")
+`, short, short, all, all, all)), 0), "QC lead to the next block")
 	}
 	for _, c := range []struct {
 		short, all int
 		want       Verdict
-	}{{0, 100, verdictWarn}, {10, 100, verdictWarn}, {60, 100, verdictBad}} {
+	}{{0, 100, verdictOK}, {10, 100, verdictWarn}, {60, 100, verdictBad}} {
 		if l := lead(c.short, c.all); l.Verdict == nil || *l.Verdict != c.want {
-			t.Errorf("%d of %d leads below 100ms: %+v, want %s", c.short, c.all, l.Verdict, c.want)
+			t.Errorf("%d of %d leads are negative: %+v, want %s", c.short, c.all, l.Verdict, c.want)
 		}
 	}
 	if l := lead(0, 0); l.Verdict != nil || !l.Present {
