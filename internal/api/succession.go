@@ -31,6 +31,18 @@ type Proposal struct {
 	// Fee and Surcharge are those of [netfile.Committee].
 	Fee       netfile.Amount `json:"fee,omitzero"`
 	Surcharge netfile.Amount `json:"surcharge,omitzero"`
+
+	Missing []MissingApprovals `json:"missing_approvals,omitempty"`
+	// Commands add the differences from the current committee, and warnings about concentrated weight.
+	Changes  []string `json:"changes,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// MissingApprovals describes a committee whose quorum has yet to approve a proposal.
+type MissingApprovals struct {
+	Committee  string   `json:"committee"`  // current or proposed
+	Weight     uint64   `json:"weight"`     // that the quorum still requires
+	Validators []string `json:"validators"` // that have not approved
 }
 
 // Seat is a validator in a proposed committee.

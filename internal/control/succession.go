@@ -54,5 +54,28 @@ func (s *Server) Proposal(last *fastpay.Committee, p *fastpay.Proposal) api.Prop
 		}
 		doc.Members = append(doc.Members, member)
 	}
+	if !doc.Chosen {
+		doc.Missing = append(
+			missingApprovals("current", last, func(i int) (string, bool) { return members[i].Name, approved[common.Address(members[i].Sponsor)] }),
+			missingApprovals("proposed", c, func(i int) (string, bool) {
+				return doc.Members[i].Name, approved[common.Address(doc.Members[i].Sponsor)]
+			})...)
+	}
 	return doc
+}
+
+// missingApprovals returns one entry unless a quorum of a committee has approved.
+func missingApprovals(which string, c *fastpay.Committee, member func(signer int) (name string, approves bool)) []api.MissingApprovals {
+	missing := api.MissingApprovals{Committee: which, Weight: c.Quorum()}
+	for i := range c.Len() {
+		if name, approves := member(i); approves {
+			missing.Weight -= min(missing.Weight, c.Weight(i))
+		} else {
+			missing.Validators = append(missing.Validators, name)
+		}
+	}
+	if missing.Weight == 0 {
+		return nil
+	}
+	return []api.MissingApprovals{missing}
 }

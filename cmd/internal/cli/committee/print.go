@@ -102,7 +102,7 @@ func (e *epochDocument) rows() []format.Row {
 		{"committee", e.CommitteeID},
 	}
 	if e.Fee != "" {
-		rows = append(rows, format.Row{"fee", feeText(e.Fee, e.Surcharge)})
+		rows = append(rows, format.Row{"fee", draft.FeeText(e.Fee, e.Surcharge)})
 	}
 	return rows
 }
@@ -115,63 +115,22 @@ func quorumText(total, quorum uint64, mayMiss int) string {
 	return fmt.Sprintf("%d of %d: any %s may be missing", quorum, total, format.Plural(mayMiss, "validator"))
 }
 
-// feeText describes a fee and a surcharge, both in units.
-func feeText(fee, surcharge string) string {
-	return fmt.Sprintf("%s units for each payment, and %s units more for one that creates an account", fee, surcharge)
-}
-
-// printProposal prints a proposal's state and how it differs from the current committee.
-func printProposal(w io.Writer, p *api.Proposal, current netfile.Committee) {
-	state := fmt.Sprintf("approved by %s: weight %d of the %d needed", cmp.Or(strings.Join(p.ApprovedBy, ", "), "no validator yet"), p.Weight, p.Threshold)
-	if p.Chosen {
-		state = "chosen"
+// printProposal prints a proposal that [draft.Review] has completed.
+func printProposal(w io.Writer, p *api.Proposal) {
+	lines := []string{"chosen"}
+	if !p.Chosen {
+		lines[0] = fmt.Sprintf("approved by %s: weight %d of the %d needed", cmp.Or(strings.Join(p.ApprovedBy, ", "), "no validator yet"), p.Weight, p.Threshold)
 	}
-	var weights []uint64
-	for _, m := range p.Members {
-		weights = append(weights, m.Weight)
+	for _, m := range p.Missing {
+		lines = append(lines, fmt.Sprintf("missing in the %s committee: approvals with weight %d from %s", m.Committee, m.Weight, strings.Join(m.Validators, ", ")))
+	}
+	lines = append(append(lines, "the epoch ends at "+format.Date(p.End)), p.Changes...)
+	lines = append(lines, "a payment will need "+quorumText(draft.Quorum(draft.Weights(p))))
+	for _, text := range p.Warnings {
+		lines = append(lines, "WARNING: "+text)
 	}
 	fmt.Fprintf(w, "proposal %s\n  by %s: epoch %s, starts at %s\n", p.Hash, format.Printable(p.Proposer), p.Epoch, format.Date(p.Start))
-	for _, line := range append([]string{state}, changes(p, current)...) {
+	for _, line := range lines {
 		fmt.Fprintf(w, "  %s\n", format.Printable(line))
 	}
-	fmt.Fprintf(w, "  a payment will need %s\n", quorumText(draft.Quorum(weights)))
-}
-
-// changes lists the differences between a proposed committee and the current one.
-func changes(p *api.Proposal, current netfile.Committee) []string {
-	var out []string
-	leaving := make(map[string]netfile.Member)
-	for _, m := range current.Members {
-		leaving[m.Name] = m
-	}
-	for _, m := range p.Members {
-		old, known := leaving[m.Name]
-		delete(leaving, m.Name)
-		switch {
-		case !known:
-			out = append(out, fmt.Sprintf("new: %s, weight %d, vote key %s, sponsor %s, at %s", m.Name, m.Weight, m.Key, m.Sponsor, cmp.Or(strings.Join(m.Addresses, ", "), "no address")))
-		case old.Sponsor != m.Sponsor:
-			out = append(out, fmt.Sprintf("%s has a new sponsor, %s, and vote key %s", m.Name, m.Sponsor, m.Key))
-		case old.Key != m.Key:
-			out = append(out, fmt.Sprintf("%s has a new vote key, %s", m.Name, m.Key))
-		case old.Weight != m.Weight:
-			out = append(out, fmt.Sprintf("%s has weight %d instead of %d", m.Name, m.Weight, old.Weight))
-		}
-	}
-	for _, m := range current.Members {
-		if _, leaves := leaving[m.Name]; leaves {
-			out = append(out, m.Name+" leaves")
-		}
-	}
-	if len(out) == 0 {
-		out = append(out, "the members are unchanged")
-	}
-	gas := current.Gas()
-	if limit, tip := strconv.FormatUint(gas.Limit, 10), gas.Tip.Dec(); limit != p.GasLimit || tip != p.TipPerGas {
-		out = append(out, fmt.Sprintf("the gas limit becomes %s and the tip %s attodollars per gas; they were %s and %s", p.GasLimit, p.TipPerGas, limit, tip))
-	}
-	if p.Fee != current.Fee || p.Surcharge != current.Surcharge {
-		out = append(out, fmt.Sprintf("the fee becomes %s; it was %s and %s units", feeText(p.Fee.String(), p.Surcharge.String()), current.Fee, current.Surcharge))
-	}
-	return out
 }

@@ -88,10 +88,11 @@ func propose(ctx context.Context, cmd *cli.Command, h *home.Home, next *draft.Dr
 	if err := client.Post(ctx, api.RouteProposals, "", req, &doc); err != nil {
 		return cli.APIError(err)
 	}
+	draft.Review(&doc, draft.Newest(next.Network))
 	if asJSON {
 		return cli.WriteJSON(cmd.Root().Writer, &doc)
 	}
-	printProposal(cmd.Root().Writer, &doc, draft.Newest(next.Network))
+	printProposal(cmd.Root().Writer, &doc)
 	// cli.Note would add this home's path, but each operator has a different one.
 	fmt.Fprintf(cmd.Root().ErrWriter, "note: before %s, each operator runs this on their own host: allegro committee approve %s\n",
 		format.Time(req.Start-next.Network.Limits.MaxLifeSeconds), doc.Hash)

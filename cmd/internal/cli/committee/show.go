@@ -3,7 +3,6 @@ package committee
 import (
 	"context"
 	"fmt"
-	"io"
 	"text/tabwriter"
 	"time"
 
@@ -29,8 +28,16 @@ func showCommittee(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON b
 	if err != nil {
 		return err
 	}
+	next, err := reviewSuccession(ctx, h)
+	if err != nil {
+		return err
+	}
 	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, doc)
+		return cli.WriteJSON(cmd.Root().Writer, struct {
+			*document.Committee
+			NextStart *string        `json:"next_start,omitempty"`
+			Proposals []api.Proposal `json:"proposals,omitempty"`
+		}{doc, next.Start, next.Proposals})
 	}
 	w := cmd.Root().Writer
 	fmt.Fprintf(w, "committee %s\n  epoch %s, active from %s until %s (chain time)\n  a payment needs %d of %d\n",
@@ -50,29 +57,28 @@ func showCommittee(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON b
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	return showSuccession(ctx, w, h)
+	if next.Start != nil {
+		fmt.Fprintf(w, "the next committee starts at %s\n", format.Date(*next.Start))
+	}
+	for i := range next.Proposals {
+		printProposal(w, &next.Proposals[i])
+	}
+	return nil
 }
 
-// showSuccession prints the proposals for the next committee, if the home's peer is running.
-func showSuccession(ctx context.Context, w io.Writer, h *home.Home) error {
-	var doc api.Succession
-	if _, err := getIfRunning(ctx, h, api.RouteSuccession, &doc); err != nil {
-		return err
-	}
-	if doc.Start != nil {
-		fmt.Fprintf(w, "the next committee starts at %s\n", format.Date(*doc.Start))
-	}
-	if len(doc.Proposals) == 0 {
-		return nil
+// reviewSuccession returns the proposals for the next committee, or none if the home's peer is not running.
+func reviewSuccession(ctx context.Context, h *home.Home) (doc api.Succession, err error) {
+	if _, err := getIfRunning(ctx, h, api.RouteSuccession, &doc); err != nil || len(doc.Proposals) == 0 {
+		return doc, err
 	}
 	network, err := h.Network()
 	if err != nil {
-		return cli.Usage(err)
+		return doc, cli.Usage(err)
 	}
 	for i := range doc.Proposals {
-		printProposal(w, &doc.Proposals[i], draft.Newest(network))
+		draft.Review(&doc.Proposals[i], draft.Newest(network))
 	}
-	return nil
+	return doc, nil
 }
 
 // activeCommittee returns the active committee from the home's peer, or from its network file if the peer is not running.
