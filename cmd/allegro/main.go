@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/signal"
 	"runtime"
@@ -44,17 +45,21 @@ func main() {
 }
 
 // interruptible returns a context that is canceled by the first SIGINT, SIGTERM or SIGHUP. SIGHUP is included so that a
-// demo stops its child processes when the terminal closes. A second signal has no handler and kills the process.
+// demo stops its child processes when the terminal closes, unless it runs under nohup. A second signal has no handler and
+// kills the process.
 func interruptible() (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if !signal.Ignored(syscall.SIGHUP) {
+		signal.Notify(signals, syscall.SIGHUP)
+	}
 	go func() {
-		<-signals
+		received := <-signals
 		signal.Stop(signals)
-		cancel()
+		cancel(fmt.Errorf("%w by the signal %q", context.Canceled, received))
 	}()
-	return ctx, cancel
+	return ctx, func() { cancel(nil) }
 }
 
 // newApp builds the command tree.

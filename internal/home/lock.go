@@ -133,13 +133,18 @@ func LockFolder(dir, command string) (*Lock, error) {
 
 // voteLocks returns the directory for vote key locks. All processes of a user share it, whatever their TMPDIR. It must
 // be private, or another user could block a validator or redirect its writes with a link.
-func voteLocks() (string, error) {
+func (h *Home) voteLocks() (string, error) {
 	base, err := os.UserCacheDir()
-	if err != nil {
-		return "", fmt.Errorf("locking the vote key: no directory for the lock, set HOME: %w", err)
-	}
 	dir := filepath.Join(base, "allegro", "votes")
-	if err := MakeFolder(dir); err != nil {
+	if err == nil {
+		err = MakeFolder(dir)
+	}
+	if err != nil { // as in a container with a read-only root, which runs only one peer
+		logger.Warnw("the vote key is locked only within its home", "error", err)
+		dir = filepath.Join(h.dir, runName, "votes")
+		err = MakeFolder(dir)
+	}
+	if err != nil {
 		return "", fmt.Errorf("locking the vote key: %w", err)
 	}
 	info, err := os.Lstat(dir)
@@ -160,7 +165,7 @@ func voteLocks() (string, error) {
 // signers with one key can equivocate, and the evidence costs the validator its seat. If the key is already locked, the
 // error wraps [ErrInUse] and [ErrVoteKeyInUse] and names the holder.
 func (h *Home) LockVoteKey(public []byte, command string) (*Lock, error) {
-	dir, err := voteLocks()
+	dir, err := h.voteLocks()
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding"
 	"errors"
 	"fmt"
+	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
@@ -218,4 +219,24 @@ func (h *Home) applyEnv(lookup func(string) (string, bool)) error {
 		}
 	}
 	return nil
+}
+
+// Redacted returns the setting with only the scheme and host of each URL of another service. Providers put access tokens
+// into every other part.
+func (s Setting) Redacted() Setting {
+	table, _, _ := strings.Cut(s.Key, ".")
+	if table == "client" || !strings.Contains(s.Value, "://") { // a shop's URLs are public
+		return s
+	}
+	values := strings.Split(s.Value, ",")
+	for i, text := range values {
+		switch u, err := url.Parse(text); {
+		case err != nil || u.Host == "":
+			values[i] = "REDACTED"
+		case u.User != nil || len(u.Path) > 1 || u.RawQuery != "" || u.Fragment != "":
+			values[i] = u.Scheme + "://" + u.Host + "/REDACTED"
+		}
+	}
+	s.Value = strings.Join(values, ",")
+	return s
 }

@@ -94,11 +94,15 @@ func showConfig(_ context.Context, cmd *cli.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+	settings := h.Settings()
+	for i, s := range settings {
+		settings[i] = s.Redacted()
+	}
 	if asJSON {
-		return cli.WriteJSON(cmd.Root().Writer, newConfigDocument(h, h.Settings()...))
+		return cli.WriteJSON(cmd.Root().Writer, newConfigDocument(h, settings...))
 	}
 	t := tabwriter.NewWriter(cmd.Root().Writer, 0, 0, 2, ' ', 0)
-	for _, s := range h.Settings() {
+	for _, s := range settings {
 		origin := ""
 		if cmd.Bool("origin") {
 			origin = s.Origin + "\t"

@@ -120,6 +120,7 @@ func runRole(ctx context.Context, cmd *cli.Command, h *home.Home, role p2p.Role,
 		return cli.Usage(err)
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
+	defer serveSignals(ctx, cmd.Root().ErrWriter)()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go memory.Govern(ctx)
