@@ -27,6 +27,8 @@ func (w *world) checkVote(p *payment, vote *fastpay.Certificate, prompt bool) {
 		w.failLocked(checkValid, "a peer holds a vote for %s that %s has not signed", w.describe(p), voter.name)
 	} else if request.withdrawn {
 		w.failLocked(checkSigning, "%s has sent its vote for %s after its store had failed", voter.name, w.describe(p))
+	} else if w.evicts() && time.Since(request.at) > time.Second {
+		prompt = false // the payment was evicted before the observer saw the vote, and has returned
 	}
 	w.checkDurable(voter, p.seen, "its vote for "+short(p.id))
 	for _, other := range w.payments.bySender[p.Sender] {
