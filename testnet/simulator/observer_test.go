@@ -113,7 +113,11 @@ func (w *world) recordSighting(h *host, s sighting, restored bool) {
 	p.ended[h] = heldSince(p.ended[h], s.stage.BadEnd())
 	w.checkStage(h, p, s.stage)
 	b := h.boot()
-	if s.stage == fastpay.StageExpired && b.awaited[p] && h.awake(p.proved[h], time.Now()) {
+	// A payment that outlives its epoch stops being CERTIFIED when the peer receives the successor.
+	outlives := func(e *epoch) bool {
+		return e.committee.Epoch() > p.epoch.committee.Epoch() && e.committee.Start() < p.ValidBefore
+	}
+	if s.stage == fastpay.StageExpired && b.awaited[p] && !slices.ContainsFunc(w.epochs, outlives) && h.awake(p.proved[h], time.Now()) {
 		b.expiries++
 	}
 	b.awaited[p] = (s.stage == fastpay.StageCertified || s.stage == fastpay.StageQueuedOnchain) && b.skew == 0 && (b.awaited[p] || !restored && w.isPending(p))
