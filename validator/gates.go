@@ -86,11 +86,20 @@ func (v *Validator) MayVote(committee common.Hash) (changed <-chan struct{}, rea
 	return changed, cmp.Or(reason, v.gates.chain)
 }
 
-// AwaitSigning waits until this validator votes for a committee. If the validator does not sign, it returns the reason:
+// AwaitSigning waits until this validator signs for a committee. If the validator does not sign, it returns the reason:
 // immediately if that is permanent, otherwise when ctx ends.
 func (v *Validator) AwaitSigning(ctx context.Context, committee common.Hash) error {
+	return v.await(ctx, committee, v.MaySign)
+}
+
+// AwaitVoting is like [Validator.AwaitSigning] for [Validator.MayVote].
+func (v *Validator) AwaitVoting(ctx context.Context, committee common.Hash) error {
+	return v.await(ctx, committee, v.MayVote)
+}
+
+func (v *Validator) await(ctx context.Context, committee common.Hash, check func(common.Hash) (<-chan struct{}, error)) error {
 	for {
-		changed, reason := v.MayVote(committee)
+		changed, reason := check(committee)
 		switch {
 		case reason == nil:
 			return nil

@@ -82,7 +82,7 @@ func (s *Server) awaitQuorum(ctx context.Context) error {
 		return err
 	}
 	if v := s.role.Validator; v != nil {
-		if err := v.AwaitSigning(ctx, s.Committee().ID()); err != nil {
+		if err := v.AwaitVoting(ctx, s.Committee().ID()); err != nil {
 			return err
 		}
 	}

@@ -77,7 +77,7 @@ type Wallet interface {
 // Validator is the part of a validator that the common routes use.
 type Validator interface {
 	why.Validator
-	AwaitSigning(ctx context.Context, committee common.Hash) error
+	AwaitVoting(ctx context.Context, committee common.Hash) error
 }
 
 // Server is the peer of one home directory. It can be run once.

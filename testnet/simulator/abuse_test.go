@@ -58,7 +58,8 @@ func abuse(w *world, e event, d dice) {
 	for h, after := range w.countWork(validators) {
 		w.locked(func() {
 			// Gossip is charged once a chain node has answered, and validators forward it to each other.
-			if !w.calm(began, time.Now()) {
+			// One without a seat decides nothing, so only its audit charges the stranger, after the flood.
+			if !w.calm(began, time.Now()) || !slices.Contains(w.epochs[0].members, h) || len(w.epochs) > 1 {
 				return
 			}
 			w.result.counts["abuse: checks of work"]++
