@@ -36,7 +36,7 @@ func abuse(w *world, e event, d dice) {
 		cfg.Pause = time.Millisecond // a step is a single request
 	}
 	cfg.NewPeer = func(name string) (*p2ptest.Raw, error) {
-		return p2ptest.NewRaw(w.links.HostBehind(w.links.Host("abuser"), name), w.network.File().Digest(), w.rules.Committees()[0].ID())
+		return p2ptest.NewRaw(w.links.HostBehind(w.links.Host("abuser"), "abuser-"+name), w.network.File().Digest(), w.rules.Committees()[0].ID())
 	}
 	for _, h := range w.honest(p2p.RoleClient) {
 		cfg.Accounts = append(cfg.Accounts, h.wallet.address)
