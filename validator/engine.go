@@ -242,8 +242,10 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 	}
 	seat.ledger.Record(promise)
 	if _, held := b.Tx(req.tx.Envelope().Prev); !held && req.tx.Seq() > 0 {
-		// The decision has found it at the lane's nonce, so settlement need not wait for its evicted predecessor.
-		b.NoteNonce(req.tx.Lane(), req.tx.Seq(), e.snap.Block())
+		// With the lane's nonce, settlement need not wait for an evicted predecessor.
+		if account, read := e.snap.Account(req.tx.LaneID()); read {
+			b.NoteNonce(req.tx.Lane(), account.Nonce, e.snap.Block())
+		}
 	}
 	e.traceDecision(req, "")
 	e.pool.remove(req.tx)

@@ -93,3 +93,18 @@ func TestSettlementDoesNotWaitForAnEvictedPredecessor(t *testing.T) {
 		require.True(t, complete)
 	}))
 }
+
+// Rule 1 repeats a stored vote at any nonce.
+func TestStoredVoteDoesNotRaiseTheNonce(t *testing.T) {
+	w := newFixture(t)
+	e, tx := w.openEngine(w.validator(w.store(vfs.NewMem()))), w.tx(0, 3, "")
+	require.NoError(t, e.replica.Update(func(*fastpay.Board) { e.seats.of(w.committee.ID()).ledger.Record(&fastpay.Promise{Tx: tx}) }))
+	e.decide([]request{{tx: tx}})
+	w.serveReads(e)
+	require.Len(t, e.outbox, 1)
+	require.NoError(t, e.replica.Update(func(b *fastpay.Board) {
+		require.NoError(t, b.AddBatch(w.batch(tx.ID())))
+		_, complete := b.PendingClosure(tx.ID())
+		require.False(t, complete)
+	}))
+}

@@ -95,7 +95,7 @@ func (r *Replica) unsolicited(rec *Record) bool {
 	if i, held := r.board.Item(rec.Tx.ID()); held && i.Promised() {
 		return false
 	}
-	return !own && len(rec.Certificates) == 0 && rec.Stage != fastpay.StageCertified && !rec.Stage.Executed()
+	return !own && len(rec.Certificates) == 0 && !rec.Stage.Executed()
 }
 
 // historyRecord returns the record of a history entry if the filter matches it.
