@@ -136,6 +136,7 @@ func (d *direct) gather(payments []*unsettled) []*attempt {
 			}
 			if held[u.tx.ID()] == nil {
 				u.retry = d.cfg.Now().Add(settleInterval) // it waits for a receipt, and so do the payments that depend on it
+				d.awaitRead(b, u, u.tx.Envelope().Parents...)
 			}
 		}
 	})

@@ -155,6 +155,7 @@ func (s *Settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 		s.waitFor(u, blocker)
 	case !complete:
 		s.backOff(u, nil)
+		s.awaitRead(b, u, u.tx.ID())
 		s.cfg.Replica.Complete(u.tx.ID())
 	default:
 		return order

@@ -44,10 +44,11 @@ type Settler struct {
 	load     load
 
 	open           map[fastpay.ID]*unsettled
-	count          uint64                 // number of payments that were ever open
-	timers         map[int64][]fastpay.ID // timers, by second
-	urgent, normal list.List              // of *unsettled
-	resumeAt       time.Time              // nothing is submitted before this time
+	count          uint64                    // number of payments that were ever open
+	timers         map[int64][]fastpay.ID    // timers, by second
+	awaited        map[fastpay.ID]fastpay.ID // see [Settler.awaitRead]
+	urgent, normal list.List                 // of *unsettled
+	resumeAt       time.Time                 // nothing is submitted before this time
 
 	roster     map[common.Hash][]int // signer indexes of the available validators, by committee
 	rosterRead time.Time
@@ -75,6 +76,7 @@ type unsettled struct {
 	sent     mark // when the node accepted it; zero if it has not
 	aboveGap bool // see [attempt.checkGap]
 	reverts  int  // of batches that held only this payment
+	reads    int  // see [Settler.awaitRead]
 	retry    time.Time
 	backoff  time.Duration
 	failure  *attempt // the failed attempt that caused the wait until retry
@@ -84,7 +86,7 @@ type unsettled struct {
 func New(cfg Config) (s *Settler, err error) {
 	s = &Settler{
 		cfg: cfg, kind: kindOf(cfg.Rules.LaneKind()), metrics: newMetrics(cfg.Registerer),
-		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]fastpay.ID),
+		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]fastpay.ID), awaited: make(map[fastpay.ID]fastpay.ID),
 		loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int),
 	}
 	s.sponsor = &sponsor{cfg: &s.cfg, metrics: s.metrics, address: crypto.PubkeyToAddress(cfg.Sponsor.PublicKey)}
@@ -164,7 +166,7 @@ func (s *Settler) watchSponsor(ctx context.Context) {
 	s.conserving = low() && s.sponsor.balance() < s.sponsor.peak/2
 }
 
-// follow applies the Board's changes and returns the payments that are newly open.
+// follow applies the Board's changes and returns the payments that are newly open or can be retried.
 func (s *Settler) follow() (fresh []fastpay.ID) {
 	s.cfg.Replica.Read(func(b *fastpay.Board) {
 		s.strategy.follow(b)
@@ -200,6 +202,7 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 			s.track(b, tx)
 			fresh = append(fresh, tx.ID())
 		}
+		fresh = append(fresh, s.resumeRead(b)...)
 		if oldest != math.MaxUint64 {
 			s.noteProgress(oldest)
 		}

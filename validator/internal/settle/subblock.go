@@ -80,7 +80,9 @@ func (q *subBlock) gatherAtHome(u *unsettled) (group []*attempt) {
 		}
 		seat, _ := q.cfg.Seat(u.tx.CommitteeID())
 		for _, tx := range q.executable(b, q.next(fastpay.AtHome(order, seat.Committee, seat.Index), q.isInFlightID)) {
-			group = append(group, q.dependent(b, tx, group[max(len(group)-1, 0):]))
+			h := q.dependent(b, tx, group[max(len(group)-1, 0):])
+			h.wave = len(group) // above a refused predecessor it would take room without being counted
+			group = append(group, h)
 		}
 	})
 	return group

@@ -55,3 +55,16 @@ func TestSubBlockIsNeverOverfilled(t *testing.T) {
 	require.Equal(t, 4, q.share)
 	require.Empty(t, q.waiting)
 }
+
+func TestSubBlockTakesNothingAboveARefusedPayment(t *testing.T) {
+	s := newFixture(t, fastpay.SubBlockLane)
+	for height := range uint64(2) {
+		s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(height + 1), Finalized: at(height + 1)}, s.now)
+		s.follow()
+	}
+	s.certify(s.lane(0, 2)...)
+	s.node.refuse = 2 // the first payment alone, and in the closure of the second
+	s.settle(t.Context(), s.follow())
+	require.Zero(t, s.node.refuse)
+	require.Empty(t, s.node.took())
+}

@@ -1,0 +1,39 @@
+package settle
+
+import (
+	"testing"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/require"
+)
+
+// The fixture's clock stands still, so no timer causes these submissions.
+func TestEvictedParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
+	for name, fetched := range map[string]bool{"unknown parent": false, "parent fetched again": true} {
+		t.Run(name, func(t *testing.T) {
+			s := newSettling(t)
+			s.cfg.InOrder = false
+			env := s.tx(0, 0, "").Envelope()
+			env.Recipient = s.tx(1, 0, "").Sender()
+			parent, err := s.cfg.Rules.SignTx(env, s.key("payer", 0))
+			require.NoError(t, err)
+			child := s.tx(1, 0, "", parent.ID())
+			if s.certify(child); fetched {
+				s.certify(parent)
+			}
+			s.settle(t.Context(), s.follow())
+			require.Equal(t, fastpay.StageCertified, s.stage(child))
+
+			require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
+				b.NoteNonce(parent.Lane(), 1, at(1))
+				b.NoteOutcome(outcomeOf(s.committee, parent, 1))
+				b.NoteNonce(child.Lane(), 0, at(1))
+				b.NoteHolding(child.Lane(), tx76.Holding{Balance: *uint256.NewInt(5)}, at(1))
+			}))
+			s.settle(t.Context(), s.follow())
+			require.Equal(t, fastpay.StageQueuedOnchain, s.stage(child))
+		})
+	}
+}
