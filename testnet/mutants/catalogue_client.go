@@ -32,6 +32,7 @@ var wallets = []mutant{
 
 // stages are the mutants of section 6.
 var stages = []mutant{
+	behavior("own-used-slot", "6: NONCE_SEQ_TOO_LOW does not reject the payer's own payment", boardChain.never("refused", "rec.pinned")),
 	behavior("stage-finalized", "6: FINALIZED requires a final block",
 		boardChain.always("stageOf", "u.block.Number <= b.chain.finalized.Number")),
 	behavior("stage-expired", "6: EXPIRED requires an unused slot at a final block",

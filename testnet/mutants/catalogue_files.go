@@ -30,6 +30,7 @@ const (
 	direct            file = "validator/internal/settle/direct.go"
 	engine            file = "validator/engine.go"
 	journal           file = "validator/journal.go"
+	pool              file = "validator/pool.go"
 	recovery          file = "validator/recover.go"
 	register          file = "validator/register.go"
 	subBlock          file = "validator/internal/settle/subblock.go"

@@ -55,7 +55,7 @@ var objects = []mutant{
 		succession.skip("VerifyWordFor", "if !c.scheme.verifyAppointment(")),
 }
 
-// limits are the mutants of those limits of sections 1 and 8 that decide whether a payment gets a vote.
+// limits are the mutants of those limits of sections 1, 4.6 and 8 that decide whether a payment gets a vote.
 var limits = []mutant{
 	behavior("min-amount", "1: the amount reaches min_amount", rules.never("checkPolicy", "e.Amount.Lt(&a.MinAmount)")),
 	behavior("self-payment", "1: the recipient is not the sender", envelope.never("check", "e.Recipient == e.Sender")),
@@ -66,5 +66,12 @@ var limits = []mutant{
 		ledger.never("checkTimes", "l.uncertified(tx, lane, v) >= MaxDepth")),
 	behavior("credit-depth", "8: a chain of pending credits has at most 32 payments", ledgerPath.always("credit", "s.depth <= MaxDepth")),
 	behavior("work-budgets", "8: a stranger's work is limited", file("p2p/internal/quota/budget.go").first("take", "return true")),
+	behavior("pool-retry", "4.6: a payment that may become valid is kept and retried", pool.first("add", "return false")),
+	behavior("penniless-policy", "4.6: no policy is read for a penniless payment", ledger.never("Decide", "l.board.Penniless(tx, snap)")),
+	behavior("penniless-dormant", "4.6: a block does not retry a penniless payment of an unchanged account",
+		pool.always("wake", "changed.Has(tx.Sender())")),
+	behavior("penniless-wake", "4.6: a change of its account retries a penniless payment", pool.skip("wake", "p.setDormant(tx, false)")),
+	behavior("penniless-evicted", "4.6: a full pool evicts penniless payments first",
+		pool.replace("add", "p.dormant.Front()", "cmp.Or(p.order.Front(), p.dormant.Front())")),
 	behavior("evict-after-booking", "8: a wallet evicts a payment only after booking it", remnant.first("RetainFrom", "return")),
 }

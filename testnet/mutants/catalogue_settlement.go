@@ -2,6 +2,8 @@ package main
 
 // settlement are the mutants of section 4.7, and of the alerts on unsettled payments.
 var settlement = []mutant{
+	behavior("retry-after-read", "4.7: a payment that waits for a read is retried when it ends",
+		file("validator/internal/settle/reads.go").first("awaitRead", "return")),
 	behavior("sponsor-funds", "4.7: no vote without a sponsor that can pay",
 		admission.never("admit", "balance-a.reserved < r.cost")),
 	behavior("reservation", "4.7: a vote reserves its cost from the sponsor",

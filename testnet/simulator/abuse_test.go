@@ -8,6 +8,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/testnet"
@@ -22,10 +23,14 @@ var abuseKind = kind{name: "abusive stranger", run: abuse}
 // abuseEvery is the distance between the seeds with abuse. It is coprime to the periods of the kinds of network.
 const abuseEvery = 9
 
+// abusedPool is the size of the validators' pools in those seeds, so that a flood fills them.
+const abusedPool = 256
+
 func (p *plan) addAbuse() {
 	if p.seed%abuseEvery == abuseEvery-1 && len(p.events) > 0 {
 		at := between(newDice(p.seed, 2), 0, p.length).Truncate(time.Millisecond)
 		p.events = append(p.events, event{number: len(p.events), kind: &abuseKind, at: at, length: 3 * time.Second})
+		p.events = append(p.events, event{number: len(p.events), kind: &hastyKind, length: at})
 	}
 }
 
@@ -48,6 +53,7 @@ func abuse(w *world, e event, d dice) {
 	}
 	w.count("abuse: " + cfg.Kind.Name)
 	before, began := w.countWork(validators), time.Now()
+	w.locked(func() { w.abused = began })
 	ctx, cancel := context.WithTimeout(w.ctx, e.length)
 	defer cancel()
 	if err := abuser.Run(ctx, cfg); errors.Is(err, abuser.ErrUnreachable) {
@@ -55,6 +61,7 @@ func abuse(w *world, e event, d dice) {
 	} else {
 		w.must(err)
 	}
+	w.sleep(w.blocks(4)) // blocks must not repeat the work
 	for h, after := range w.countWork(validators) {
 		w.locked(func() {
 			// Gossip is charged once a chain node has answered, and validators forward it to each other.
@@ -82,6 +89,8 @@ var workSeries = [...]struct {
 }{
 	{"allegro_signature_checks_total", "", 3_200},
 	{"allegro_validator_chain_reads_total", "", 3_200},
+	{"allegro_validator_chain_reads_total", "policy", 250},
+	{"allegro_tx_rejected_total", string(fastpay.InsufficientFunds), 1_000},
 	{"allegro_sync_served_total", "ok", 1_800},
 }
 

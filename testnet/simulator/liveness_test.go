@@ -173,6 +173,10 @@ func (w *world) slowSettlement(p *payment) string {
 	if int(faulty) == len(p.epoch.members) || w.contested.touch(p.seen, executed) || executed.Sub(ready) <= bound {
 		return ""
 	}
+	waiting := slices.DeleteFunc(slices.Clone(w.payments.all), func(q *payment) bool { return q.seen.After(ready) || !w.pendingAt(ready)(q) })
+	if w.inVault() && faulty > 0 && len(waiting) > newPayeesPerBlock/2 {
+		return "" // a backlog extends the turn of a faulty validator too (section 11)
+	}
 	return fmt.Sprintf("was executed %s after it was ready, with %d faulty validators", executed.Sub(ready), faulty)
 }
 

@@ -9,9 +9,6 @@ import (
 
 // waitsForNothing reports whether all payments on which a payment may depend were executed well before a time.
 func (w *world) waitsForNothing(p *payment, at time.Time) bool {
-	if w.evicts() && len(p.Parents) > 0 {
-		return false // an evicted parent must be fetched, or a balance be read (section 4.7)
-	}
 	return !slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true })[1:], w.pendingAt(at.Add(-2*time.Second))) &&
 		(p.Seq == 0 || !w.slotFreeAt(p.Sender, p.Seq-1, at.Add(-2*time.Second)))
 }

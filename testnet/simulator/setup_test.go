@@ -168,6 +168,9 @@ func (w *world) config() testnet.Config {
 	cfg.EditValidator = func(name string, c *validator.Config) {
 		h := w.host(name)
 		c.Board = w.board
+		if w.has(abuseKind.name) {
+			c.Limits.Pool = abusedPool
+		}
 		c.Signer = witnessedSigner{validator.NewKeySigner(h.boot().voteKey), w, h, h.boot()}
 		c.Settlement.Sponsor, c.Settlement.Budget, h.boot().store = h.account, w.budget, c.Store
 	}

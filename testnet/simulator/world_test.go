@@ -49,11 +49,12 @@ type world struct {
 	payments   payments
 	news       wake.Broadcast // a payment or a block has been recorded
 	partitions map[int][][]string
-	contested  spans  // times at which others outbid the payments for block space
-	crowded    bool   // blocks may have been full for any reason
-	halts      spans  // times at which the chain produces no blocks
-	requests   int    // that peers have sent to their nodes with transactions
-	nonceKeys  uint64 // used by the simulator's own transactions
+	contested  spans     // times at which others outbid the payments for block space
+	abused     time.Time // the start of the abuse, if there has been any
+	crowded    bool      // blocks may have been full for any reason
+	halts      spans     // times at which the chain produces no blocks
+	requests   int       // that peers have sent to their nodes with transactions
+	nonceKeys  uint64    // used by the simulator's own transactions
 	result     result
 }
 
