@@ -10,7 +10,7 @@ import (
 // to future validators, or to anybody who pays the gas.
 const maxOutsiders = 4096
 
-// Approval is an operator's vote for a proposal: a transfer from the operator's sponsor account to [ApprovalAddress].
+// Approval is an operator's vote for a proposal: a transfer from the operator's sponsor or approver to [ApprovalAddress].
 type Approval struct {
 	Sponsor  common.Address
 	Proposal common.Hash
@@ -41,7 +41,7 @@ type ElectionState struct {
 }
 
 // NewElection resumes the election of a committee's successor from a stored state. sponsors are the committee's
-// sponsors by signer index, and maxLife is the network's [Rules.MaxLife].
+// accounts by signer index (see [Seat.ApprovalAccount]), and maxLife is the network's [Rules.MaxLife].
 func NewElection(c *Committee, sponsors []common.Address, maxLife uint64, state ElectionState) *Election {
 	return &Election{c, sponsors, maxLife, state}
 }
@@ -85,7 +85,7 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 		return nil, hash
 	}
 	e.state.Approvals = next
-	if !approvedByQuorum(p.committee, func(i int) common.Address { return p.seats[i].Sponsor }, next, hash) {
+	if !approvedByQuorum(p.committee, func(i int) common.Address { return p.seats[i].ApprovalAccount() }, next, hash) {
 		return nil, common.Hash{}
 	}
 	if p.committee.Start() < time+e.maxLife {

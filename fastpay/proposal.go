@@ -1,8 +1,10 @@
 package fastpay
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"fmt"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -17,8 +19,31 @@ type Seat struct {
 	Sponsor   common.Address
 	Addresses []string
 	// Proof is the vote key's signature of [SeatDigest], which prevents choosing a mistyped key. A validator that keeps
-	// its keys and sponsor from the previous committee needs none.
+	// its keys and sponsor from the previous committee needs none. An approver's address follows the signature, because
+	// peers of earlier versions accept a succession whatever its proofs contain.
 	Proof []byte
+}
+
+// Signature returns Proof without the approver's address.
+func (s Seat) Signature() []byte {
+	if len(s.Proof)%ed25519.SignatureSize == common.AddressLength {
+		return s.Proof[:len(s.Proof)-common.AddressLength]
+	}
+	return s.Proof
+}
+
+// Approver returns the account that approves proposals in place of the sponsor, or zero.
+func (s Seat) Approver() common.Address { return common.BytesToAddress(s.Proof[len(s.Signature()):]) }
+
+// ApprovalAccount returns the approver, or the sponsor if there is none.
+func (s Seat) ApprovalAccount() common.Address { return cmp.Or(s.Approver(), s.Sponsor) }
+
+// WithApprover returns the seat with another approver. Zero selects the sponsor.
+func (s Seat) WithApprover(account common.Address) Seat {
+	if s.Proof = s.Signature(); account != (common.Address{}) {
+		s.Proof = slices.Concat(s.Proof, account[:])
+	}
+	return s
 }
 
 // SeatDigest returns the digest that a validator signs with its Ed25519 vote key to accept a seat.
@@ -89,7 +114,7 @@ func (c *Committee) ParseProposal(raw []byte, sponsors []common.Address) (*Propo
 			continue
 		}
 		digest := SeatDigest(c.ChainID(), m, seat)
-		if !ed25519.Verify(m.Key[:], digest[:], seat.Proof) {
+		if !ed25519.Verify(m.Key[:], digest[:], seat.Signature()) {
 			return nil, invalid("proposal: %s has not signed its seat with its vote key", seat.Name)
 		}
 	}

@@ -136,3 +136,23 @@ func ProposalOf(succession []byte) (*Proposal, error) {
 	}
 	return decodeContent(body.Content)
 }
+
+// NewRecovery encodes a succession without signatures from the result of [ProposalContent]. It replaces a committee that
+// has lost its quorum (section 4.8).
+func NewRecovery(content []byte) []byte { return encode(&successionBody{Content: content}) }
+
+// ParseRecovery decodes the result of [NewRecovery]. Nothing in it proves that it is authorized, so it must come from the
+// network file.
+func (c *Committee) ParseRecovery(raw []byte) (*Succession, error) {
+	if c.LaneKind() == VaultLane {
+		return nil, invalid("recovery: a vault accepts a committee only from a quorum of the previous one")
+	}
+	p, err := ProposalOf(raw)
+	if err == nil {
+		err = c.checkProposal(p)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Succession{proposal: p, raw: NewRecovery(p.content)}, nil
+}

@@ -13,6 +13,35 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// Role is a peer's function in the network (section 2). It is sent in the hello and affects limits, but never validity.
+type Role string
+
+const (
+	// RoleValidator votes for payments and serves submit requests.
+	RoleValidator Role = "validator"
+	// RoleClient is a wallet: it signs payments, collects votes and assembles QCs.
+	RoleClient Role = "client"
+	// RoleAggregator stores all verified payments and serves them to readers.
+	RoleAggregator Role = "aggregator"
+)
+
+func (r Role) check() error {
+	switch r {
+	case RoleValidator, RoleClient, RoleAggregator:
+		return nil
+	default:
+		return fmt.Errorf("role %q is unknown: use %s, %s or %s", string(r), RoleValidator, RoleClient, RoleAggregator)
+	}
+}
+
+// label returns the metric label of a role. Unknown roles share one label, because a peer can claim any string.
+func (r Role) label() string {
+	if r.check() != nil {
+		return "other"
+	}
+	return string(r)
+}
+
 // Member holds a validator's name and addresses from the network file. They are not part of the committee's id.
 type Member struct {
 	Key   ed25519.PublicKey // vote key; the same in all of the validator's committees
@@ -37,6 +66,10 @@ type Config struct {
 	NetworkParts map[string]common.Hash
 	Committee    common.Hash // joined at start; its size determines the gossip mesh parameters
 	Members      []Member    // validators to stay connected to while one of their committees is joined
+	// OnMove optionally receives the addresses, without /p2p/, of a validator that has announced none of those in Members.
+	// Moved holds the last ones from earlier runs, which are dialed too.
+	OnMove func(id PeerID, addrs []string) error
+	Moved  map[PeerID][]string
 
 	// ValidatorKey is this peer's vote key, and SignHello signs with it. Only validators set them. SignHello receives
 	// the inputs of [fastpay.HelloDigest]. It is called concurrently and may call another process.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/addressbook"
 	"github.com/allegro-p2p/allegro/p2p/internal/transport"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/libp2p/go-libp2p/core/host"
@@ -64,11 +65,15 @@ func (t *target) lastError() string {
 	return t.failed.Error()
 }
 
+// addressRate limits the requests of each peer for the addresses of others.
+var addressRate = Rate{PerSecond: 10, Burst: 100}
+
 // dialer maintains connections to the configured peers and to the validators of joined committees. One goroutine per
 // peer redials, with a backoff from RedialMin to RedialMax, until a hello succeeds.
 type dialer struct {
 	host    host.Host
 	roster  *roster
+	book    *addressbook.Book
 	metrics *metrics
 	limits  *Limits
 	jitter  func() float64
@@ -319,9 +324,19 @@ func (d *dialer) withJitter(delay time.Duration) time.Duration {
 func (d *dialer) dial(ctx context.Context, t *target) error {
 	ctx, cancel := context.WithTimeout(ctx, d.limits.DialTimeout)
 	defer cancel()
-	// Force the dial, because libp2p's own backoff grows to minutes.
-	err := d.host.Connect(network.WithForceDirectDial(ctx, "redial"), peer.AddrInfo{ID: t.id, Addrs: t.addrs})
-	if err != nil {
+	if t.lastError() != "" {
+		var searching sync.WaitGroup
+		defer searching.Wait()
+		searching.Go(func() {
+			if err := d.search(ctx, t); err != nil {
+				log.Debugw("searching for a peer's addresses", "peer", t.id, "err", err)
+			} else if d.roster.isConnected(t.id) {
+				cancel() // the old address may not answer until the timeout
+			}
+		})
+	}
+	err := d.connect(ctx, t.id, slices.Concat(t.addrs, d.book.Moved(t.id)))
+	if err != nil && !d.roster.isConnected(t.id) {
 		d.metrics.dials.WithLabelValues(wire.ResultError).Inc()
 		if errors.Is(err, context.DeadlineExceeded) {
 			return fmt.Errorf("no answer from %s within %s", strings.Join(t.texts, " or "), d.limits.DialTimeout)
@@ -329,6 +344,34 @@ func (d *dialer) dial(ctx context.Context, t *target) error {
 		return flattenDialError(err)
 	}
 	d.metrics.dials.WithLabelValues(wire.ResultOK).Inc()
+	return nil
+}
+
+// connect forces a dial, because libp2p's own backoff grows to minutes.
+func (d *dialer) connect(ctx context.Context, id PeerID, addrs []ma.Multiaddr) error {
+	return d.host.Connect(network.WithForceDirectDial(ctx, "redial"), peer.AddrInfo{ID: id, Addrs: addrs})
+}
+
+// search asks a random other target for the addresses of one that was unreachable, and dials it if they are new.
+func (d *dialer) search(ctx context.Context, t *target) error {
+	others := slices.DeleteFunc(d.list(), func(other *target) bool { return !d.roster.isGreeted(other.id) })
+	if len(others) == 0 {
+		return nil
+	}
+	addrs, err := d.book.Lookup(ctx, others[int(d.jitter()*float64(len(others)))].id, t.id)
+	if addrs = slices.DeleteFunc(addrs, func(a ma.Multiaddr) bool { return ma.Contains(t.addrs, a) }); len(addrs) == 0 {
+		return err
+	}
+	return d.connect(ctx, t.id, addrs)
+}
+
+// listed returns the configured addresses of a peer.
+func (d *dialer) listed(id PeerID) []ma.Multiaddr {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i := slices.IndexFunc(d.known, func(t *target) bool { return t.id == id }); i >= 0 {
+		return d.known[i].addrs
+	}
 	return nil
 }
 

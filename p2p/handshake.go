@@ -61,7 +61,7 @@ func (n *Node) handshake(ctx context.Context, conn network.Conn) {
 			break
 		}
 		n.metrics.hello.WithLabelValues(helloResult(err)).Inc()
-		if errors.Is(err, errWrongNetwork) || errors.Is(err, errForged) || errors.Is(err, ErrUnsupported) {
+		if errors.Is(err, errWrongNetwork) || errors.Is(err, errForged) || errors.Is(err, errCloned) || errors.Is(err, ErrUnsupported) {
 			break
 		}
 	}
@@ -143,6 +143,7 @@ func (n *Node) hello(ctx context.Context, conn network.Conn, timeout time.Durati
 		Parts:       n.parts,
 		CommitteeID: n.committee(),
 		Addrs:       n.helloAddrs(),
+		Features:    n.features,
 	}
 	rand.Read(req.Nonce[:]) // never fails
 	data, err := wire.Hello.CallConn(ctx, conn, timeout, req.encode())
@@ -160,6 +161,9 @@ func (n *Node) hello(ctx context.Context, conn network.Conn, timeout time.Durati
 	if err != nil {
 		return fmt.Errorf("%w: %w", errForged, err)
 	}
+	if err := n.checkClone(ctx, conn, resp, key); err != nil {
+		return err
+	}
 	n.accept(ctx, conn, resp, key)
 	return nil
 }
@@ -173,7 +177,7 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	addrs := transport.Dialable(resp.Addrs, conn.RemoteMultiaddr())
 	n.storeAddrs(id, slices.DeleteFunc(slices.Clone(addrs), transport.IsForBrowser))
 	older, ok := n.roster.recordHello(conn, &helloInfo{
-		role: resp.Role, version: resp.Version, committee: resp.CommitteeID, member: key, addrs: texts(addrs),
+		role: resp.Role, version: resp.Version, committee: resp.CommitteeID, member: key, addrs: transport.Texts(addrs), run: runOf(resp.Features),
 	})
 	if !ok {
 		return
@@ -191,15 +195,20 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	}
 }
 
-// probe closes a connection if it no longer responds.
-func (n *Node) probe(ctx context.Context, conn network.Conn) {
+// probe closes a connection if it no longer responds. It returns the response, or nil.
+func (n *Node) probe(ctx context.Context, conn network.Conn) *helloResponse {
 	req := &helloRequest{
 		Version: n.cfg.Version, Role: n.cfg.Role, Parts: n.parts, CommitteeID: n.committee(),
 	}
-	if _, err := wire.Hello.CallConn(ctx, conn, probeTimeout, req.encode()); errors.Is(err, context.DeadlineExceeded) {
+	data, err := wire.Hello.CallConn(ctx, conn, probeTimeout, req.encode())
+	if errors.Is(err, context.DeadlineExceeded) {
 		n.log.Debugw("closing dead connection of a peer that has a new one", "peer", conn.RemotePeer())
 		_ = conn.CloseWithError(network.ConnSupplanted)
 	}
+	if resp, err := decodeHelloResponse(data); err == nil {
+		return resp
+	}
+	return nil
 }
 
 // resetIfUnsubscribed waits, and then disconnects a peer that gossip does not reach. Pubsub forgets a peer's
@@ -250,6 +259,10 @@ func (n *Node) answerHello(ctx context.Context, from PeerID, req *helloRequest) 
 		Parts:       n.parts,
 		CommitteeID: n.committee(),
 		Addrs:       n.helloAddrs(),
+		Features:    n.features,
+	}
+	if n.isClone(ctx, from, req.Features) {
+		resp.Features = append([]string{featureClone}, n.features...)
 	}
 	if c, index, ok := n.membership(req.CommitteeID); ok {
 		signature, err := n.cfg.SignHello(ctx, c.ID(), []byte(from), []byte(n.host.ID()), req.Nonce)
@@ -306,12 +319,4 @@ func (n *Node) storeAddrs(id PeerID, addrs []ma.Multiaddr) {
 	store := n.host.Peerstore()
 	store.UpdateAddrs(id, helloAddrTTL, 0)
 	store.AddAddrs(id, addrs, helloAddrTTL)
-}
-
-func texts(addrs []ma.Multiaddr) []string {
-	out := make([]string, len(addrs))
-	for i, a := range addrs {
-		out[i] = a.String()
-	}
-	return out
 }

@@ -31,7 +31,7 @@ type helloRequest struct {
 	CommitteeID common.Hash
 	Addrs       [][]byte        // binary multiaddrs the requester listens on, without /p2p/
 	Nonce       [32]byte        // random, so that a response cannot be replayed
-	Features    []string        // optional features that the requester supports; none are defined
+	Features    []string        // see featureRun
 	Further     extensionFields `rlp:"tail"`
 }
 

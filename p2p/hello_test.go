@@ -175,7 +175,7 @@ func TestAnnouncedAddrs(t *testing.T) {
 		{"/ip4/10.0.0.9/tcp/9", offered[1:8]},
 		{"/ip4/9.9.9.9/udp/9/quic-v1", offered[2:8]},
 	} {
-		if got := texts(transport.Dialable(raw, parse(c.remote))); strings.Join(got, " ") != strings.Join(c.want, " ") {
+		if got := transport.Texts(transport.Dialable(raw, parse(c.remote))); strings.Join(got, " ") != strings.Join(c.want, " ") {
 			t.Errorf("from %s: %v, want %v", c.remote, got, c.want)
 		}
 	}

@@ -2,12 +2,14 @@ package p2p
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/addressbook"
 	"github.com/allegro-p2p/allegro/p2p/internal/quota"
 	"github.com/allegro-p2p/allegro/p2p/internal/task"
 	"github.com/allegro-p2p/allegro/p2p/internal/transport"
@@ -27,6 +29,8 @@ type Node struct {
 	cfg          Config
 	log          *zap.SugaredLogger
 	parts        []networkPart // digests of the network file
+	features     []string      // of its hellos
+	clones       clones
 	guard        *quota.Guard
 	budgets      quota.Budgets
 	verify       *verifier
@@ -95,7 +99,11 @@ func New(cfg Config) (_ *Node, err error) {
 		parts: networkParts(&cfg), verify: newVerifier(cfg.Rules, cfg.Held), subscription: newSubscription(sink.news), subscribers: newSubscriberSet(m, cfg.Held),
 		members: cfg.Members, guard: guard, budgets: guard.NewBudgets(),
 		log:    log,
+		clones: clones{byKey: make(map[voteKey]Clone)},
 		server: &wire.Server{Host: h, Seconds: m.streamSeconds},
+	}
+	if cfg.Role == RoleValidator {
+		n.features = []string{featureRun + rand.Text()}
 	}
 	n.verify.OnCheck(m.signatures.Inc)
 	n.life, n.end = context.WithCancel(context.Background())
@@ -110,6 +118,11 @@ func New(cfg Config) (_ *Node, err error) {
 		host: h, roster: n.roster, metrics: m, limits: &n.cfg.Limits, jitter: cfg.Jitter,
 		changed: n.changes.Notify, known: targets, active: make(map[PeerID]activeTarget),
 	}
+	if n.dialer.book, err = addressbook.New(addressbook.Config{Host: h, Listed: n.dialer.listed, Moved: cfg.Moved, OnMove: cfg.OnMove}); err != nil {
+		return nil, err
+	}
+	n.tasks.Go(func() { n.dialer.book.Collect(n.active) })
+	n.tasks.Go(func() { n.dialer.book.Save(n.active) })
 	if n.gossip, err = newGossip(n, sink); err != nil {
 		return nil, err
 	}
@@ -122,6 +135,7 @@ func New(cfg Config) (_ *Node, err error) {
 	}
 	n.gossip.tracer.LogDrops(n.active, n.log, n.tasks.Go)
 	n.server.Serve(n.life, n.helloService())
+	n.server.Serve(n.active, n.dialer.book.Service(n.limiter("address", addressRate)))
 	n.server.Serve(n.life, n.submitService())
 	n.server.Serve(n.active, n.syncService()) // shutdown cancels a waiting sync immediately
 	if n.subscription.sink == nil {

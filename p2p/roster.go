@@ -25,6 +25,7 @@ type helloInfo struct {
 	committee common.Hash
 	member    ed25519.PublicKey // proven vote key; nil if none
 	addrs     []string
+	run       string // see featureRun
 }
 
 // roster tracks the connected peers, their hellos and vote keys, and the banned peers. A peer is "greeted" while it has
@@ -294,6 +295,22 @@ func (r *roster) isGreeted(id PeerID) bool {
 	defer r.mu.Unlock()
 	rec := r.peers[id]
 	return rec != nil && rec.greeted()
+}
+
+// greetedConns returns a peer's last hello, and the connections on which one has succeeded.
+func (r *roster) greetedConns(id PeerID) (last *helloInfo, conns []network.Conn) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rec := r.peers[id]
+	if rec == nil {
+		return nil, nil
+	}
+	for c, greeted := range rec.conns {
+		if greeted {
+			conns = append(conns, c)
+		}
+	}
+	return rec.hello, conns
 }
 
 func (r *roster) greetedPeers() []PeerID {

@@ -11,10 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/succession"
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
-	"github.com/holiman/uint256"
 )
 
 // election reads from the chain which committee the operators of the last committee choose as the next one (section
@@ -67,7 +64,7 @@ func (e *election) begin() error {
 		rec = electionRecord{}
 	}
 	e.committee, e.read, e.saved = last.ID(), rec.Read, rec.Read
-	e.election = fastpay.NewElection(last, e.book.Network().Sponsors(last.ID()), e.cfg.Rules.MaxLife(), rec.State)
+	e.election = fastpay.NewElection(last, e.book.Network().Approvers(last.ID()), e.cfg.Rules.MaxLife(), rec.State)
 	e.book.Approved(e.election.State().Approvals)
 	if err := e.store.proposals(last.ID(), e.book.Keep); err != nil {
 		return err
@@ -268,68 +265,3 @@ func (v *Validator) Propose(ctx context.Context, next netfile.Committee, proofs 
 }
 
 var errNoSuccessions = errors.New("this validator takes no part in committee changes: Config.Successions is nil")
-
-// Approve records the operator's approval of a proposed committee on the chain: the sponsor's account sends one unit of
-// the fee token with the proposal's hash as its memo. Only an operator's latest approval counts. Approve returns the
-// transaction's hash once the node has accepted it, and validators count it once it is final.
-func (v *Validator) Approve(ctx context.Context, hash common.Hash) (common.Hash, error) {
-	if v.cfg.Successions == nil {
-		return common.Hash{}, errNoSuccessions
-	}
-	p := v.cfg.Successions.Proposal(hash)
-	if p == nil {
-		return common.Hash{}, fmt.Errorf("this validator has not received proposal %s", hash)
-	}
-	if err := v.mayApprove(p); err != nil {
-		return common.Hash{}, err
-	}
-	if err := v.journal.keepProposal(p); err != nil {
-		return common.Hash{}, err
-	}
-	if err := v.cfg.Successions.Keep(p.Encode()); err != nil {
-		return common.Hash{}, err
-	}
-	token, to := v.cfg.Settlement.FeeToken, fastpay.ApprovalAddress(p.Predecessor())
-	sponsor := crypto.PubkeyToAddress(v.cfg.Settlement.Sponsor.PublicKey)
-	gas := v.cfg.Successions.Last().Gas()
-	tx := &tx76.Transaction{
-		ChainID: v.cfg.Rules.ChainID(), MaxPriorityFeePerGas: gas.Tip, MaxFeePerGas: v.cfg.Rules.MaxFee(), Gas: gas.Limit, FeeToken: &token,
-		Calls: []tx76.Call{{To: &token, Input: tempo.EncodeTransferWithMemo(to, uint256.NewInt(1), hash)}},
-	}
-	tx.NonceKey.SetBytes(to[1:]) // the approvals of each committee use their own lane
-	at := v.latest()
-	var err error
-	if tx.Nonce, err = v.cfg.Chain.NonceAt(ctx, at.Number, at.Hash, sponsor, tx.NonceKey); err != nil {
-		return common.Hash{}, err
-	}
-	if tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), v.cfg.Settlement.Sponsor); err != nil {
-		return common.Hash{}, err
-	}
-	return v.cfg.Chain.Send(ctx, tx.Encode())
-}
-
-// latest returns the newest block that the node has reported.
-func (v *Validator) latest() (at fastpay.Block) {
-	v.replica.Read(func(b *fastpay.Board) { at = b.Latest() })
-	return at
-}
-
-// mayApprove returns an error if this validator's approval would be useless or harmful.
-func (v *Validator) mayApprove(p *fastpay.Proposal) error {
-	sponsor := crypto.PubkeyToAddress(v.cfg.Settlement.Sponsor.PublicKey)
-	now := v.latest().Time // the approval counts in a later block
-	if p.Committee().Start() <= now+v.cfg.Rules.MaxLife() {
-		return fmt.Errorf("the proposed epoch starts at chain time %d, but must start more than the network's max_life of %d s from now: propose it again with a later start", p.Committee().Start(), v.cfg.Rules.MaxLife())
-	}
-	for _, s := range v.cfg.Successions.Network().Sponsors(p.Predecessor()) {
-		if s == sponsor {
-			return nil
-		}
-	}
-	for _, seat := range p.Seats() {
-		if seat.Sponsor == sponsor {
-			return nil
-		}
-	}
-	return fmt.Errorf("this validator's sponsor %s belongs neither to the current committee nor to the proposed one", sponsor)
-}

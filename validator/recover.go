@@ -1,6 +1,7 @@
 package validator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -160,8 +161,8 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 		case <-ticker.C:
 		case <-ctx.Done():
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
+		if err := cmp.Or(ctx.Err(), v.checkCloneReports(s.committee)); err != nil {
+			return err
 		}
 	}
 	if err := v.awaitRegistration(ctx, s.committee); err != nil {
@@ -177,6 +178,20 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 	case v.engine.gates <- gate{committee: s.committee.ID()}:
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+	return nil
+}
+
+// checkCloneReports returns [ErrTwin] if validators that cannot all be dishonest are connected to an earlier process with
+// this one's peer id.
+func (v *Validator) checkCloneReports(c *fastpay.Committee) error {
+	reporters := make(map[int]bool)
+	for _, report := range v.node.Clones() {
+		if i, member := c.Index(report.Key); member && report.Self {
+			if reporters[i] = true; 3*weightOf(c, reporters) >= c.Total() {
+				return fmt.Errorf("%w (%s)", ErrTwin, report.Text)
+			}
+		}
 	}
 	return nil
 }

@@ -960,6 +960,7 @@ components:
         limits: {$ref: '#/components/schemas/NetworkLimits'}
         committee: {type: array, items: {$ref: '#/components/schemas/NetworkCommittee'}}
         successions: {type: array, items: {type: string, pattern: '^0x[0-9a-f]+$'}, description: 'Committees after the last listed one, each signed by its predecessor'}
+        recoveries: {type: array, items: {$ref: '#/components/schemas/Hash'}, description: 'Proposal hashes of the successions that have no signatures, because a quorum was lost'}
         digest: {$ref: '#/components/schemas/Hash'}
         demo: {type: boolean, description: 'Whether this is a demo, whose scene can be played again'}
         role: {type: string}

@@ -1,6 +1,14 @@
 package api
 
-import "github.com/allegro-p2p/allegro/p2p/netfile"
+import (
+	"encoding/hex"
+	"strconv"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+)
 
 // SuccessionSchema is the schema of Succession.
 const SuccessionSchema = "allegro.succession/v1"
@@ -53,8 +61,48 @@ type Seat struct {
 	NodeKey   netfile.Key     `json:"node_key"`
 	Sponsor   netfile.Address `json:"sponsor"`
 	Addresses []string        `json:"addresses"`
-	Proof     *string         `json:"proof"` // hex signature by the vote key; null if the validator's entry is unchanged
+	Proof     *string         `json:"proof"`             // hex signature by the vote key; null if the validator's entry is unchanged
+	Approver  netfile.Address `json:"approver,omitzero"` // see [netfile.Member]
 }
+
+// Member returns the seat without its proof.
+func (s *Seat) Member() netfile.Member {
+	return netfile.Member{Name: s.Name, Key: s.Key, Weight: s.Weight, NodeKey: s.NodeKey, Sponsor: s.Sponsor, Addresses: s.Addresses, Approver: s.Approver}
+}
+
+// ProposalOf describes a proposal for the successor of a network's last committee, without its approvals.
+func ProposalOf(network *netfile.File, last *fastpay.Committee, p *fastpay.Proposal) Proposal {
+	c, gas := p.Committee(), p.Committee().Gas()
+	doc := Proposal{
+		Hash: p.Hash().Hex(), Proposer: network.MemberName(last.ID(), p.Proposer()), Epoch: strconv.FormatUint(c.Epoch(), 10),
+		Start: strconv.FormatUint(c.Start(), 10), End: strconv.FormatUint(c.End(), 10), Threshold: last.Quorum(), ApprovedBy: []string{},
+		GasLimit: strconv.FormatUint(gas.Limit, 10), TipPerGas: gas.Tip.Dec(),
+		Fee: netfile.Amount(c.Fees().Base), Surcharge: netfile.Amount(c.Fees().Surcharge),
+	}
+	for i, seat := range p.Seats() {
+		m := c.Member(i)
+		member := Seat{
+			Name: seat.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: netfile.Address(seat.Sponsor), Addresses: document.List(seat.Addresses),
+			Approver: netfile.Address(seat.Approver()),
+		}
+		if signature := seat.Signature(); len(signature) > 0 {
+			member.Proof = new(hex.EncodeToString(signature))
+		}
+		doc.Members = append(doc.Members, member)
+	}
+	return doc
+}
+
+// Approval carries a proposal to an offline key, and its signed transaction back.
+type Approval struct {
+	Schema      string               `json:"schema"`
+	Successions []netfile.Succession `json:"successions"` // that lead to the proposal's predecessor
+	Proposal    hexutil.Bytes        `json:"proposal"`
+	Transaction hexutil.Bytes        `json:"transaction,omitempty"`
+}
+
+// ApprovalSchema names the format of Approval.
+const ApprovalSchema = "allegro.approval/v1"
 
 // ProposeRequest asks a validator to propose a committee.
 type ProposeRequest struct {

@@ -82,7 +82,7 @@ func (s *Server) routes() *Mux {
 
 // roleRoutes lists the routes that only one role serves.
 var roleRoutes = map[p2p.Role][]string{
-	p2p.RoleValidator: {api.RouteProposals, api.RouteApprove},
+	p2p.RoleValidator: {api.RouteProposals, api.RouteApprove, api.RouteApproval},
 	p2p.RoleClient: {
 		api.RouteBalance, api.RouteFinal, api.RouteAccounts, api.RouteResume, "POST " + api.RoutePayments, api.RouteNote, api.RouteRequests, api.RouteRequest,
 		api.RouteOrders, api.RouteOrder, api.RouteRedeliver, api.RouteExport, api.RouteInvoices, api.RouteInvoice, api.RouteRefunds,

@@ -73,7 +73,7 @@ func ForProposal(network *netfile.File, current []api.Proposal) (*Draft, error) 
 	}
 	d.Fee, d.Surcharge, d.Members = chosen.Fee, chosen.Surcharge, nil
 	for _, s := range chosen.Members {
-		d.Members = append(d.Members, netfile.Member{Name: s.Name, Key: s.Key, Weight: s.Weight, NodeKey: s.NodeKey, Sponsor: s.Sponsor, Addresses: s.Addresses})
+		d.Members = append(d.Members, s.Member())
 		if s.Proof != nil {
 			d.proofs[s.Key] = *s.Proof
 		}
@@ -100,7 +100,7 @@ func (d *Draft) Proposal(start time.Time, length time.Duration, now time.Time) (
 	req := &api.ProposeRequest{Start: uint64(start.Unix()), GasLimit: d.GasLimit, TipPerGas: d.TipPerGas, Fee: d.Fee, Surcharge: d.Surcharge}
 	req.End = req.Start + uint64(length/time.Second)
 	for _, m := range d.Members {
-		seat := api.Seat{Name: m.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: m.Sponsor, Addresses: append([]string{}, m.Addresses...)}
+		seat := api.Seat{Name: m.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: m.Sponsor, Approver: m.Approver, Addresses: append([]string{}, m.Addresses...)}
 		if proof, ok := d.proofs[m.Key]; ok {
 			seat.Proof = &proof
 		}

@@ -46,7 +46,9 @@ func (d *Draft) Replace(name, idFile string) error {
 	}
 	m, err := d.readMember(idFile)
 	if err == nil {
-		m.Weight = d.Members[i].Weight
+		if m.Weight = d.Members[i].Weight; m.Name == d.Members[i].Name {
+			m.Approver = d.Members[i].Approver // an offline key outlasts the host
+		}
 		d.Members[i] = m
 	}
 	return err
@@ -57,6 +59,15 @@ func (d *Draft) SetWeight(name string, weight uint64) error {
 	i, err := d.find(name)
 	if err == nil {
 		d.Members[i].Weight = weight
+	}
+	return err
+}
+
+// SetApprover sets the account that approves committees for the named validator. Zero selects its sponsor.
+func (d *Draft) SetApprover(name string, account netfile.Address) error {
+	i, err := d.find(name)
+	if err == nil {
+		d.Members[i].Approver = account
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
@@ -22,6 +23,9 @@ func Review(p *api.Proposal, current netfile.Committee) {
 		text := fmt.Sprintf("new: %s, weight %d, vote key %s, sponsor %s, at %s", m.Name, m.Weight, m.Key, m.Sponsor, addressText(m.Addresses))
 		if m.NodeKey != (netfile.Key{}) {
 			text += fmt.Sprintf(", node key %s", m.NodeKey)
+		}
+		if m.Approver != (netfile.Address{}) {
+			text += fmt.Sprintf(", approver %s", m.Approver)
 		}
 		p.Changes = append(p.Changes, text)
 	}
@@ -51,6 +55,9 @@ func seatChanges(old netfile.Member, m api.Seat) (out []string) {
 	}
 	if old.Sponsor != m.Sponsor {
 		out = append(out, fmt.Sprintf("%s has a new sponsor, %s", m.Name, m.Sponsor))
+	}
+	if old.Approver != m.Approver {
+		out = append(out, fmt.Sprintf("%s approves committees with account %s instead of %s", m.Name, m.Member().ApprovalAccount(), old.ApprovalAccount()))
 	}
 	if old.NodeKey != m.NodeKey {
 		out = append(out, fmt.Sprintf("%s has a new node key, %s", m.Name, m.NodeKey))
@@ -90,4 +97,23 @@ func Weights(p *api.Proposal) (weights []uint64) {
 // FeeText describes a fee and a surcharge, both in units.
 func FeeText(fee, surcharge string) string {
 	return fmt.Sprintf("%s units for each payment, and %s units more for one that creates an account", fee, surcharge)
+}
+
+// ReviewApproval verifies the proposal in an approval against a trusted network file, and describes it. It also returns
+// the file with the approval's successions.
+func ReviewApproval(trusted *netfile.File, a *api.Approval) (*netfile.File, *fastpay.Proposal, *api.Proposal, error) {
+	network := trusted.Now()
+	network.Successions = append(slices.Clip(network.Successions), a.Successions[min(len(network.Successions), len(a.Successions)):]...)
+	rules, err := network.Rules()
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	last := rules.Committees()[len(rules.Committees())-1]
+	p, err := network.ParseProposal(last, a.Proposal)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	doc := api.ProposalOf(network, last, p)
+	Review(&doc, Newest(network))
+	return network, p, &doc, nil
 }

@@ -20,6 +20,8 @@ const (
 	PeerPayment1     = 'p' // tx id → payment and votes of store format 1
 	PeerPaid1        = 'j' // tx id → own payment of store format 1
 
+	PeerAddresses   = "Oa" // peer id → addresses of a validator that has moved
+	PeerRecovery    = "Or" // proposal hash of a recovery → 1 once it has been checked
 	PeerNoteKeys    = "Ok" // ring of note keys, at validators and aggregators
 	PeerSealedNotes = "On" // ring of sealed notes, at validators and aggregators
 )

@@ -19,7 +19,8 @@ type Network struct {
 	Committees []NetworkCommittee `json:"committee"`
 	// Successions lead from the last of Committees to the newest one: see [fastpay.Succession].
 	Successions []string `json:"successions"`
-	Digest      string   `json:"digest"` // see [netfile.File.Digest]
+	Recoveries  []string `json:"recoveries,omitempty"` // see [netfile.File.Recoveries]
+	Digest      string   `json:"digest"`               // see [netfile.File.Digest]
 }
 
 // NetworkSchema names the format of Network.
@@ -116,6 +117,9 @@ func NetworkOf(f *netfile.File) Network {
 			})
 		}
 		doc.Committees = append(doc.Committees, committee)
+	}
+	for _, hash := range f.Recoveries {
+		doc.Recoveries = append(doc.Recoveries, hash.Hex())
 	}
 	doc.Successions = []string{}
 	for _, s := range f.Now().Successions {

@@ -27,6 +27,7 @@ type agreement struct {
 	FeeToken   common.Address
 	Limits     agreedLimits
 	Committees []agreedCommittee
+	Recoveries []common.Hash `rlp:"optional"`
 }
 
 type agreedAsset struct {
@@ -68,7 +69,8 @@ type agreedMember struct {
 //	  [[epoch, start, end, [[key32, weight, node_key32, sponsor20] …]] …]]))
 //
 // A committee with a tip other than 0 or a gas limit other than 1,000,000 has [tip, gas_limit] after its members. A
-// committee with fees has [tip, gas_limit] and [fee, surcharge] there.
+// committee with fees has [tip, gas_limit] and [fee, surcharge] there. If there are recoveries, their list follows the
+// committees.
 //
 // finality and lane are the file's strings, except that a vault's lane is "vault" ("vault2" for version 2), a space and
 // the address. fifo is 1 or 0. Assets are sorted by address, fees by value and members by key; committees keep the
@@ -107,6 +109,7 @@ func (f *File) agreement() *agreement {
 		FeeToken:  common.Address(f.Fees.FeeToken),
 		Limits:    agreedLimits{f.Limits.MinSettleSeconds, f.Limits.MaxLifeSeconds, f.Limits.DefaultLifeSeconds, f.Limits.SponsoredPerPayerPerHour},
 	}
+	a.Recoveries = append(a.Recoveries, f.Recoveries...) // nil if there are none
 	for _, asset := range f.Assets {
 		a.Assets = append(a.Assets, agreedAsset{common.Address(asset.Address), asset.Decimals, uint256.Int(asset.MinAmount)})
 	}

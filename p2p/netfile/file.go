@@ -1,6 +1,9 @@
 package netfile
 
-import "github.com/allegro-p2p/allegro/fastpay"
+import (
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+)
 
 // Version is the file format version that this package reads and writes.
 const Version = 1
@@ -21,6 +24,8 @@ type File struct {
 	// Successions prove the committees that the operators chose, while the network ran, to succeed the last one in
 	// Committees.
 	Successions []Succession `toml:"successions,multiline,omitempty" comment:"Committees that were chosen while the network ran, each signed by the previous one. Running peers\nreceive them from each other; the list is for peers that start from this file."`
+	// Recoveries are the proposal hashes of the Successions that need no signatures; see [File.Recover].
+	Recoveries []common.Hash `toml:"recoveries,multiline,omitempty" comment:"Successions that replaced a committee without its signatures, after it had lost its quorum.\nUse such a file only if the operators have confirmed its digest."`
 
 	liveRules *fastpay.Rules // may have successions that Successions lacks; see Following
 }
@@ -124,4 +129,6 @@ type Member struct {
 	NodeKey   Key      `toml:"node_key"`            // Tempo consensus key in a SubBlockLane, voting address in a VaultLane, otherwise zero
 	Sponsor   Address  `toml:"sponsor"`             // the account that pays the gas of its transactions
 	Addresses []string `toml:"addresses,multiline"` // multiaddrs that end in /p2p/ and the same peer id; empty if it only dials out
+	// Approver is the account that approves committees in place of Sponsor, or zero. Only a succession can set it.
+	Approver Address `toml:"-"`
 }

@@ -2,6 +2,7 @@ package netfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -121,6 +122,8 @@ func (f *File) NextCommittee(start time.Time, length time.Duration, now time.Tim
 	latest, minSettle := uint64(now.Add(MaxEpoch).Unix()), time.Duration(f.Limits.MinSettleSeconds)*time.Second
 	var err error
 	switch {
+	case len(f.Successions) > 0:
+		err = errors.New("this network's validators choose their successors: use allegro committee propose or, if they have lost their quorum, allegro committee recover")
 	case last.End > latest:
 		err = fmt.Errorf("epoch %d does not end until %s, and the next epoch cannot start earlier: replace the committee with "+
 			"allegro committee propose, or create a new network; for a testnet, run allegro testnet reset", last.Epoch, epochTime(last.End))

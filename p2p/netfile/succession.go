@@ -1,6 +1,7 @@
 package netfile
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"encoding/hex"
 	"errors"
@@ -110,6 +111,7 @@ func committeeOf(p *fastpay.Proposal) Committee {
 		m := c.Member(i)
 		out.Members = append(out.Members, Member{
 			Name: seat.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: Address(seat.Sponsor), Addresses: seat.Addresses,
+			Approver: Address(seat.Approver()),
 		})
 	}
 	return out
@@ -127,7 +129,8 @@ func (f *File) Propose(next Committee, proofs map[Key][]byte) (*fastpay.Committe
 	}
 	var seats []fastpay.Seat
 	for _, m := range bySigner(next.Members) {
-		seats = append(seats, fastpay.Seat{Name: m.Name, Sponsor: common.Address(m.Sponsor), Addresses: m.Addresses, Proof: proofs[m.Key]})
+		seat := fastpay.Seat{Name: m.Name, Sponsor: common.Address(m.Sponsor), Addresses: m.Addresses, Proof: proofs[m.Key]}
+		seats = append(seats, seat.WithApprover(common.Address(m.Approver)))
 	}
 	return c, seats, nil
 }
@@ -153,7 +156,11 @@ func (f *File) ParseProposal(last *fastpay.Committee, raw []byte) (*fastpay.Prop
 
 // ParseSuccession decodes and verifies a succession from the last committee to the next.
 func (f *File) ParseSuccession(last *fastpay.Committee, raw []byte) (*fastpay.Succession, error) {
-	s, err := last.ParseSuccession(raw)
+	parse := last.ParseSuccession
+	if p, err := fastpay.ProposalOf(raw); err == nil && slices.Contains(f.Recoveries, p.Hash()) {
+		parse = last.ParseRecovery
+	}
+	s, err := parse(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -172,6 +179,20 @@ func (f *File) Sponsors(committeeID common.Hash) []common.Address {
 	return out
 }
 
+// Approvers returns the accounts that approve proposals for a committee's members, by signer index.
+func (f *File) Approvers(committeeID common.Hash) []common.Address {
+	var out []common.Address
+	for _, m := range f.MembersOf(committeeID) {
+		out = append(out, m.ApprovalAccount())
+	}
+	return out
+}
+
+// ApprovalAccount returns the member's Approver, or its Sponsor if it has none.
+func (m Member) ApprovalAccount() common.Address {
+	return common.Address(cmp.Or(m.Approver, m.Sponsor))
+}
+
 // applySuccessions verifies the file's successions and adds their committees to r.
 func (f *File) applySuccessions(r *fastpay.Rules) error {
 	for i, raw := range f.Successions {
@@ -182,6 +203,11 @@ func (f *File) applySuccessions(r *fastpay.Rules) error {
 		}
 		if err != nil {
 			return fmt.Errorf("succession %d: %w", i+1, err)
+		}
+	}
+	for _, hash := range f.Recoveries {
+		if !slices.ContainsFunc(r.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Hash() == hash }) {
+			return fmt.Errorf("recovery %s is not among the successions", hash)
 		}
 	}
 	return nil

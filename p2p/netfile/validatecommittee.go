@@ -2,6 +2,7 @@ package netfile
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -65,6 +66,12 @@ func (c Committee) check(lane Lane, fees Fees) error {
 			return fmt.Errorf("member %s: member %s has the same key: keys must be unique", m.Name, other)
 		}
 		keys[m.Key] = m.Name
+		shared := func(other Member) bool {
+			return other.Key != m.Key && (other.Approver == m.Approver || other.Sponsor == m.Approver)
+		}
+		if m.Approver != (Address{}) && slices.ContainsFunc(c.Members, shared) {
+			return fmt.Errorf("member %s: approver %s also belongs to another member: each needs its own account", m.Name, m.Approver)
+		}
 		if other, taken := peers[peer]; taken && peer != "" {
 			return fmt.Errorf("member %s: peer id %s also belongs to member %s: peer ids must be unique", m.Name, peer, other)
 		}

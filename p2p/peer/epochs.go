@@ -18,6 +18,9 @@ const (
 // followEpochs joins and leaves committees as chain time advances.
 func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 	joined := map[common.Hash]bool{p.Node.Committee: true}
+	for _, recovery := range p.recovery.unchecked {
+		joined[recovery.Predecessor()] = true // by checkRecoveries
+	}
 	for {
 		changed := r.Replica().Advanced()
 		now, known := chainTime(r)

@@ -30,7 +30,7 @@ func (p *Peer) registerConditions(r Role) {
 		{"chain", w.chain}, {"backup", w.backup}, {"finality", w.finality}, {"history", w.history}, {"fork", w.fork}, {"clock", w.clock},
 		{"block-time", w.blockInterval},
 		{"term", w.term}, {"committee", w.committee}, {"quorum", w.quorum}, {"settling", w.settling}, {"unsettled", w.unsettled},
-		{"gossip", w.gossip}, {"overload", w.overload}, {"store", w.store}, {"space", w.space},
+		{"clone", w.clone}, {"gossip", w.gossip}, {"overload", w.overload}, {"store", w.store}, {"space", w.space},
 	} {
 		p.Health.Register(c.name, c.judge)
 	}
@@ -274,6 +274,14 @@ func (w *monitor) gossip(health.Severity) health.Finding {
 // Head, and final that of this peer's finalized block.
 func (w *monitor) silent(m *p2p.MemberInfo, lastHead, final uint64) bool {
 	return w.Now().Sub(m.Since) > w.headTimeout() && unixTime(final).Sub(unixTime(lastHead)) > w.headTimeout()
+}
+
+func (w *monitor) clone(health.Severity) health.Finding {
+	if clones := w.role.Node().Clones(); len(clones) > 0 {
+		return health.Bad(health.Degraded, "have its operator stop the copy: two processes with one vote key can vote twice",
+			"%s (seen at %s)", clones[0].Text, clones[0].Seen.UTC().Format(time.RFC3339))
+	}
+	return health.Good("no validator is known to run twice")
 }
 
 func (w *monitor) overload(health.Severity) health.Finding {

@@ -77,7 +77,8 @@ type Peer struct {
 	// Health holds the peer's conditions. The role adds its own, and Run adds those that all roles share.
 	Health *health.Registry
 
-	role Role // nil before Run
+	recovery recoveryCheck
+	role     Role // nil before Run
 	// lead is how far Config.Clock is ahead of the machine's clock.
 	lead time.Duration
 }
@@ -107,6 +108,9 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 	if err = p.openSuccessions(); err != nil {
 		return nil, err
 	}
+	if err = p.openRecoveries(); err != nil {
+		return nil, err
+	}
 	if p.Clock != nil {
 		machine := p.Now
 		if p.Now, err = p.Clock(p.Store, machine); err != nil {
@@ -124,7 +128,9 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 	if p.Follower, err = p.newFollower(); err != nil {
 		return nil, err
 	}
-	p.configureNode()
+	if err = p.configureNode(); err != nil {
+		return nil, err
+	}
 	p.Health = health.New(p.Now, p.Registerer)
 	return p, nil
 }
@@ -149,10 +155,13 @@ func (p *Peer) setDefaults() {
 }
 
 // configureNode sets the node's fields that follow from the network file.
-func (p *Peer) configureNode() {
+func (p *Peer) configureNode() (err error) {
 	p.Node.NetworkDigest, p.Node.NetworkParts = p.File.Digest(), p.File.Parts()
 	p.Node.Committee = p.Rules.CommitteeAt(uint64(p.Now().Unix())).ID()
 	p.Node.Members, p.Node.Successions = Members(p.File), p.Successions
+	p.Node.Moved, err = p.loadMoved()
+	p.Node.OnMove = p.saveMove
+	return err
 }
 
 // Members returns each validator of a network's committees once, with the addresses from the newest committee that
@@ -201,6 +210,7 @@ func (p *Peer) Run(ctx context.Context, r Role) error {
 		}
 		return nil
 	})
+	g.Go(func() error { return p.checkRecoveries(ctx, r) })
 	g.Go(func() error { return p.followEpochs(ctx, r) })
 	g.Go(func() error { return p.followSuccessions(ctx, r) })
 	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {

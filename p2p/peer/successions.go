@@ -33,14 +33,10 @@ func (p *Peer) openSuccessions() (err error) {
 	}
 	p.File = p.File.Following(p.Rules)
 	p.Successions = succession.New(p.File, p.Rules, p.saveSuccession)
-	listed := len(p.Rules.Successions())
-	n := 0
 	return p.Store.Each([]byte{storekey.PeerSuccession}, func(_, raw []byte) error {
-		if n++; n <= listed {
-			stored, err := fastpay.ProposalOf(raw)
-			if err == nil && stored.Hash() == p.Rules.Successions()[n-1].Proposal().Hash() {
-				return nil
-			}
+		stored, err := fastpay.ProposalOf(raw)
+		if err == nil && slices.ContainsFunc(p.Rules.Successions(), func(s *fastpay.Succession) bool { return s.Proposal().Hash() == stored.Hash() }) {
+			return nil // the file has it too
 		}
 		s, err := p.File.ParseSuccession(p.Successions.Last(), slices.Clone(raw))
 		if err == nil {

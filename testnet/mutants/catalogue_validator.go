@@ -150,7 +150,7 @@ var committees = []mutant{
 		election.replace("approvedByQuorum", "c.Quorum()", "1")),
 	behavior("late-choice", "4.8: a proposal that starts within max_life is void",
 		election.never("Read", "p.committee.Start() < time+e.maxLife"),
-		validatorElection.never("mayApprove", "p.Committee().Start() <= now+v.cfg.Rules.MaxLife()")),
+		file("validator/approval.go").never("prepareApproval", "p.Committee().Start() <= now+v.cfg.Rules.MaxLife()")),
 	behavior("void-proposal", "4.8: a void proposal is never chosen again",
 		election.never("Read", "slices.Contains(e.state.Void, hash)")),
 	behavior("choice-final", "4.8: approvals end when the chosen successor starts",

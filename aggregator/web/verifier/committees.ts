@@ -31,6 +31,8 @@ export class Committees {
   committees: readonly Committee[];
   /** Those that {@link succeed} has taken, as a network file has them: they lead from its last committee to the newest one. */
   successions: readonly Hex[] = [];
+  /** The proposal hashes of the successions that the network file accepts without signatures. */
+  protected readonly recoveries: readonly Hex[];
   private readonly byId = new Map<Hex, Committee>();
   protected readonly sponsors = new Set<Hex>();
   protected readonly seats = new Map<Hex, Seat>(); // of members by vote key
@@ -55,12 +57,13 @@ export class Committees {
         throw new Error(`committee of epoch ${c.epoch} must come after epoch ${before.epoch} and start when that one has ended`);
       }
     });
+    this.recoveries = (file.recoveries ?? []).map((hash) => key32(hash, 'recoveries'));
     for (const s of file.successions ?? []) this.succeed(fromHex(s.trim().toLowerCase()));
   }
 
   /** succeed verifies which committee has followed the last one, and adds it. It throws a Refusal. */
   succeed(raw: Uint8Array): Committee {
-    const { committee, seats } = parseSuccession(this.committees.at(-1)!, raw);
+    const { committee, seats } = parseSuccession(this.committees.at(-1)!, raw, this.recoveries);
     committee.members.forEach(({ key }, i) => this.seat(key, seats[i]!));
     this.byId.set(committee.id, committee);
     this.committees = [...this.committees, committee];

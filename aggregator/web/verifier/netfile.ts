@@ -28,6 +28,8 @@ export interface NetworkJSON {
   }[];
   /** Of the committees that followed the last one by themselves, in order, as 0x-hex. */
   successions?: readonly string[];
+  /** The proposal hashes of the successions that need no signatures, because a quorum was lost. */
+  recoveries?: readonly string[];
   /** Checked if it is there. */
   digest?: string;
 }

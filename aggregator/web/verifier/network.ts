@@ -72,7 +72,8 @@ export class Network extends Committees {
     if (this.assets.length === 0 || fees.length === 0) throw new Error('the network file lists no asset or no max_fee_per_gas');
     this.maxFees = this.vault === null ? fees : [0n];
     const agreed = this.agreement(file, fees);
-    this.digest = hexOf('network', encode([...agreed.network, agreed.assets, ...agreed.fees, agreed.limits, agreed.committees]));
+    const recoveries: Item[] = this.recoveries.length > 0 ? [[...this.recoveries]] : [];
+    this.digest = hexOf('network', encode([...agreed.network, agreed.assets, ...agreed.fees, agreed.limits, agreed.committees, ...recoveries]));
     const part = (name: string, values: readonly Item[]): [string, Hex] => [name, hexOf('part', encode([ascii(name), ...values]))];
     this.parts = new Map([
       part('assets', agreed.assets), ...agreed.committees.map((c, i) => part(`committee/${this.committees[i]!.epoch}`, c)),

@@ -2,7 +2,7 @@ import { fromHex, type Hex } from './bytes.ts';
 import { Committee, type Gas, namedGas, short, usualGas } from './committee.ts';
 import { invalid, Refusal } from './errors.ts';
 import { type Fees, highestFee, noFees } from './fee.ts';
-import { H } from './hash.ts';
+import { H, hexOf } from './hash.ts';
 import { maxMembers, maxSuccession } from './limits.ts';
 import { Reader } from './rlp.ts';
 import { vaultSuccessorDigest, verifyVaultVote } from './vault.ts';
@@ -21,7 +21,7 @@ export interface Succession {
 }
 
 /** parseSuccession decodes and verifies who has followed a committee: whoever knows that one needs nothing else. It throws a Refusal. */
-export function parseSuccession(before: Committee, raw: Uint8Array): Succession {
+export function parseSuccession(before: Committee, raw: Uint8Array, recoveries: readonly Hex[] = []): Succession {
   if (raw.length > maxSuccession) throw invalid(`succession has ${raw.length} bytes, but the limit is ${maxSuccession}`);
   const r = Reader.of(raw, 'succession');
   const content = r.raw();
@@ -33,6 +33,7 @@ export function parseSuccession(before: Committee, raw: Uint8Array): Succession 
   });
   r.end();
   const succession = parseContent(before, content);
+  if (before.vault === null && recoveries.includes(hexOf('proposal', content))) return succession;
   const digest = H('succession', fromHex(before.id), H('proposal', content));
   words.forEach(({ signer, signature }, i) => {
     if (i > 0 && signer <= words[i - 1]!.signer) throw invalid(`succession: signatures are not in strictly ascending signer order at ${i}`);

@@ -47,7 +47,9 @@ func (d *Daemon) attachValidator() (err error) {
 	}
 	d.Attach(control.Role{Role: v, Validator: v, Describe: v.describe, Monitor: v.rotateVoteKey, Routes: func(m *control.Mux) {
 		m.JSON("POST", api.RouteProposals, control.WithBody(v.servePropose))
-		m.JSON("POST", api.RouteApprove, v.serveApprove)
+		m.JSON("POST", api.RouteApprove, v.withProposal(v.serveApprove))
+		m.JSON("GET", api.RouteApproval, v.withProposal(v.serveApprovalRequest))
+		m.JSON("POST", api.RouteApproval, v.withProposal(v.serveSignedApproval))
 	}})
 	return nil
 }
@@ -104,7 +106,7 @@ func (v *validatorRole) servePropose(ctx context.Context, req *api.ProposeReques
 	}
 	proofs := make(map[netfile.Key][]byte)
 	for _, m := range req.Members {
-		next.Members = append(next.Members, netfile.Member{Name: m.Name, Key: m.Key, Weight: m.Weight, NodeKey: m.NodeKey, Sponsor: m.Sponsor, Addresses: m.Addresses})
+		next.Members = append(next.Members, m.Member())
 		if m.Proof != nil {
 			proof, err := hex.DecodeString(*m.Proof)
 			if err != nil {
@@ -120,15 +122,19 @@ func (v *validatorRole) servePropose(ctx context.Context, req *api.ProposeReques
 	return v.server.Proposal(last, p), nil
 }
 
-func (v *validatorRole) serveApprove(ctx context.Context, r *http.Request) (any, error) {
-	var hash common.Hash
-	if err := hash.UnmarshalText([]byte(r.PathValue("id"))); err != nil {
-		return nil, httpkit.BadRequestf("%q is not a proposal hash: expected 0x and 64 hex digits", r.PathValue("id"))
-	}
-	book := v.server.Peer.Successions
-	waiting, cancel := context.WithTimeout(ctx, proposalWait)
-	defer cancel()
-	if _, err := book.Await(waiting, hash); err != nil {
+// withProposal returns a handler that waits for the proposal in the request's path.
+func (v *validatorRole) withProposal(serve func(context.Context, *http.Request, *fastpay.Proposal) (any, error)) func(context.Context, *http.Request) (any, error) {
+	return func(ctx context.Context, r *http.Request) (any, error) {
+		var hash common.Hash
+		if err := hash.UnmarshalText([]byte(r.PathValue("id"))); err != nil {
+			return nil, httpkit.BadRequestf("%q is not a proposal hash: expected 0x and 64 hex digits", r.PathValue("id"))
+		}
+		book := v.server.Peer.Successions
+		waiting, cancel := context.WithTimeout(ctx, proposalWait)
+		defer cancel()
+		if p, err := book.Await(waiting, hash); err == nil {
+			return serve(ctx, r, p)
+		}
 		var known []string
 		for _, p := range book.Proposals() {
 			known = append(known, p.Hash().Hex())
@@ -138,9 +144,27 @@ func (v *validatorRole) serveApprove(ctx context.Context, r *http.Request) (any,
 			Hint: "known proposals: " + cmp.Or(strings.Join(known, ", "), "none"),
 		}
 	}
-	tx, err := v.Approve(ctx, hash)
+}
+
+func (v *validatorRole) serveApprove(ctx context.Context, _ *http.Request, p *fastpay.Proposal) (any, error) {
+	tx, err := v.Approve(ctx, p.Hash())
+	return approved(p, tx, err)
+}
+
+func (v *validatorRole) serveApprovalRequest(_ context.Context, _ *http.Request, p *fastpay.Proposal) (any, error) {
+	return api.Approval{Schema: api.ApprovalSchema, Successions: v.server.File.Now().Successions, Proposal: p.Encode()}, nil
+}
+
+func (v *validatorRole) serveSignedApproval(ctx context.Context, r *http.Request, p *fastpay.Proposal) (any, error) {
+	return control.WithBody(func(ctx context.Context, a *api.Approval) (any, error) {
+		tx, err := v.SubmitApproval(ctx, p.Hash(), a.Transaction)
+		return approved(p, tx, err)
+	})(ctx, r)
+}
+
+func approved(p *fastpay.Proposal, tx common.Hash, err error) (any, error) {
 	if err != nil {
 		return nil, &api.Error{Status: http.StatusConflict, Code: api.CodeUsage, Message: err.Error()}
 	}
-	return api.Approved{Schema: api.ApprovedSchema, Proposal: hash.Hex(), Transaction: tx.Hex()}, nil
+	return api.Approved{Schema: api.ApprovedSchema, Proposal: p.Hash().Hex(), Transaction: tx.Hex()}, nil
 }

@@ -53,7 +53,17 @@ func Dialable(raw [][]byte, remote ma.Multiaddr) []ma.Multiaddr {
 	return out
 }
 
-func multiaddrs(texts []string) ([]ma.Multiaddr, error) {
+// Texts formats addresses.
+func Texts(addrs []ma.Multiaddr) []string {
+	out := make([]string, len(addrs))
+	for i, a := range addrs {
+		out[i] = a.String()
+	}
+	return out
+}
+
+// Multiaddrs parses addresses.
+func Multiaddrs(texts []string) ([]ma.Multiaddr, error) {
 	addrs := make([]ma.Multiaddr, len(texts))
 	for i, s := range texts {
 		a, err := ma.NewMultiaddr(s)

@@ -67,7 +67,7 @@ func NewHost(cfg *Config) (host.Host, error) {
 		libp2p.IPv6BlackHoleSuccessCounter(nil),
 	}
 	if len(cfg.Announce) > 0 {
-		announced, err := multiaddrs(cfg.Announce)
+		announced, err := Multiaddrs(cfg.Announce)
 		if err != nil {
 			return nil, fmt.Errorf("p2p: announce %w", err)
 		}
@@ -142,7 +142,7 @@ const ProtectTag = "allegro"
 
 // Listen opens all given addresses, and then those for browsers, which share ports that the system may have chosen.
 func Listen(h host.Host, texts []string, browser, withTLS bool) error {
-	addrs, err := multiaddrs(texts)
+	addrs, err := Multiaddrs(texts)
 	if err != nil {
 		return fmt.Errorf("p2p: listen %w", err)
 	}

@@ -78,6 +78,11 @@ var (
 		Streams: 1024, PeerStreams: 16, Memory: 32 << 20, PeerMemory: 8 << 20,
 	}
 
+	// Address requests hold one peer id, and a response fits any record that libp2p's identify protocol carries.
+	Address = &Protocol{
+		ID: "/allegro/address/2", Service: "allegro.address", MaxRequest: 1 << 10, MaxResponse: 16 << 10,
+		Streams: 256, PeerStreams: 8, Memory: 4 << 20, PeerMemory: 1 << 20,
+	}
 	// Protocols lists all stream protocols.
-	Protocols = []*Protocol{Hello, Submit, Sync, Follow, Succession, Cosign, Notes}
+	Protocols = []*Protocol{Hello, Submit, Sync, Follow, Succession, Cosign, Notes, Address}
 )

@@ -8,6 +8,6 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:     "committee",
 		Usage:    "show and change a network's committee",
-		Commands: []*cli.Command{showCommand(), proposeCommand(), approveCommand(), exportCommand(), newCommand()},
+		Commands: []*cli.Command{showCommand(), proposeCommand(), approveCommand(), signCommand(), exportCommand(), newCommand(), recoverCommand()},
 	}
 }

@@ -24,6 +24,10 @@ func memberFlags() []cli.Flag {
 	}
 }
 
+func approverFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "approver", Usage: "set the offline account that approves committees for a validator: `NAME=ADDRESS`, or NAME=sponsor; repeatable"}
+}
+
 // priceFlags returns the flags that change a committee's fees and gas terms. feeDefault describes the default of the fees.
 func priceFlags(feeDefault string) []cli.Flag {
 	return []cli.Flag{
@@ -34,7 +38,7 @@ func priceFlags(feeDefault string) []cli.Flag {
 	}
 }
 
-// applyFlags edits a draft according to memberFlags and priceFlags.
+// applyFlags edits a draft according to memberFlags, approverFlag and priceFlags.
 func applyFlags(cmd *cli.Command, d *draft.Draft) error {
 	replace := func(value string) error {
 		name, file, ok := strings.Cut(value, "=")
@@ -51,10 +55,18 @@ func applyFlags(cmd *cli.Command, d *draft.Draft) error {
 		}
 		return d.SetWeight(name, weight)
 	}
+	setApprover := func(value string) error {
+		var account netfile.Address
+		name, text, _ := strings.Cut(value, "=")
+		if err := account.UnmarshalText([]byte(text)); err != nil && text != "sponsor" {
+			return fmt.Errorf("%q is not NAME=ADDRESS: %w", value, err)
+		}
+		return d.SetApprover(name, account)
+	}
 	for _, edit := range []struct {
 		flag  string
 		apply func(value string) error
-	}{{"replace", replace}, {"remove", d.Remove}, {"add", d.Add}, {"weight", setWeight}} {
+	}{{"replace", replace}, {"remove", d.Remove}, {"add", d.Add}, {"weight", setWeight}, {"approver", setApprover}} {
 		for _, value := range cmd.StringSlice(edit.flag) {
 			if err := edit.apply(value); err != nil {
 				return cli.Usagef("--%s: %w", edit.flag, err)

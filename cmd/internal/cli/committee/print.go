@@ -124,6 +124,11 @@ func printProposal(w io.Writer, p *api.Proposal) {
 	for _, m := range p.Missing {
 		lines = append(lines, fmt.Sprintf("missing in the %s committee: approvals with weight %d from %s", m.Committee, m.Weight, strings.Join(m.Validators, ", ")))
 	}
+	printReview(w, p, lines...)
+}
+
+// printReview prints the content of a proposal, after some lines about its approvals.
+func printReview(w io.Writer, p *api.Proposal, lines ...string) {
 	lines = append(append(lines, "the epoch ends at "+format.Date(p.End)), p.Changes...)
 	lines = append(lines, "a payment will need "+quorumText(draft.Quorum(draft.Weights(p))))
 	for _, text := range p.Warnings {

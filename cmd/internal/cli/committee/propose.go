@@ -32,7 +32,7 @@ func proposeCommand() *cli.Command {
 			"running. Each operator reviews it with allegro committee show and approves it with allegro committee approve.\n\n" +
 			"A quorum of validators must approve it at least the network's max_life before --start. No peer has to\n" +
 			"restart, and payments continue.",
-		Flags:                     slices.Concat(memberFlags(), priceFlags("unchanged"), epochFlags(), cli.HomeFlags()),
+		Flags:                     slices.Concat(memberFlags(), priceFlags("unchanged"), epochFlags(), cli.HomeFlags(approverFlag())),
 		DisableSliceFlagSeparator: true, // a file name may contain a comma
 		Action: cli.WithHome(func(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
 			next, err := draftProposal(ctx, h)
@@ -109,31 +109,4 @@ func dialValidator(ctx context.Context, h *home.Home) (*api.Client, error) {
 		err = cli.WithHint(cli.Fail(cli.ExitUnreachable, "the validator in %s is not running", h.Dir()), "start it: "+cli.RunHint(h))
 	}
 	return client, err
-}
-
-func approveCommand() *cli.Command {
-	return &cli.Command{
-		Name:  "approve",
-		Usage: "approve a proposed committee", ArgsUsage: "PROPOSAL",
-		Description: "Review the proposal first with allegro committee show. This home's running validator sends a minimal transfer\n" +
-			"from its sponsor account, with the proposal's hash as the memo, so the chain decides which proposal is chosen.\n" +
-			"Only your last approval counts: you can change it until a committee has been chosen.",
-		Flags: cli.HomeFlags(),
-		Action: cli.WithHome(func(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) error {
-			hash, err := cli.OneArg(cmd, "PROPOSAL")
-			if err != nil {
-				return err
-			}
-			client, err := dialValidator(ctx, h)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
-			var doc api.Approved
-			if err := client.Post(ctx, api.RouteApprove, hash, nil, &doc); err != nil {
-				return cli.APIError(err)
-			}
-			return cli.Result(cmd, asJSON, &doc, "approved %s\n  by transaction %s, which counts once it is final: allegro committee show%s", doc.Proposal, doc.Transaction, cli.HomeArg(h.Dir()))
-		}),
-	}
 }
