@@ -76,6 +76,7 @@ func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 		"p2p":                {"p2p", "fastpay", "tempo/tx76", "internal/private"},
 		"p2p/peer":           {"p2p", "fastpay", "tempo"}, // shared by all roles
 		"validator":          {"validator", "fastpay", "p2p", "tempo"},
+		"validator/signer":   {"validator", "internal/httpkit", "fastpay", "p2p"},
 		"client":             {"client", "internal", "fastpay", "p2p", "tempo"},
 		"aggregator":         {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
 		"internal":           {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},

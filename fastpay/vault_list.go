@@ -2,6 +2,7 @@ package fastpay
 
 import (
 	"crypto/ed25519"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -40,4 +41,24 @@ func (b *Board) MayCosign(c *Committee, signer int, id ID) bool {
 // does not look at descendants, so it requires the payment's own QC.
 func (r *record) settlesAlone() bool {
 	return r.certified && (r.proved() || !r.committee.traits.needsOwnQC)
+}
+
+// Certification returns the evidence that a payment is certified: the QC of the payment or of a successor, and the payments
+// between the two. The QC is nil if the Board has none.
+func (b *Board) Certification(id ID) (qc *QC, between []*Tx) {
+	for rec := b.records[id]; rec != nil; {
+		if qc, proved := b.QC(rec.tx.id); proved {
+			return qc, between
+		}
+		if rec.tx.id != id {
+			between = append(between, rec.tx)
+		}
+		above := rec.lane.at(rec.tx.env.Seq + 1)
+		i := slices.IndexFunc(above, func(next *record) bool { return next.certified && next.lane.predecessor(next) == rec })
+		if i < 0 {
+			break
+		}
+		rec = above[i]
+	}
+	return nil, nil
 }

@@ -2,8 +2,10 @@ package p2p
 
 import (
 	"bytes"
+	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/private"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
+	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 )
 
 // PeerID identifies a peer by the hash or inlined form of its transport key. It is comparable and prints as 12D3KooW….
@@ -62,6 +65,41 @@ func IdentityFromSeed(seed string) Identity {
 		panic("p2p: cannot derive a peer id from an ed25519 key: " + err.Error())
 	}
 	return i
+}
+
+// IdentityOf returns the identity with an Ed25519 key.
+func IdentityOf(key ed25519.PrivateKey) (Identity, error) {
+	converted, err := crypto.UnmarshalEd25519PrivateKey(key)
+	if err != nil {
+		return Identity{}, fmt.Errorf("transport key: %w", err)
+	}
+	return newIdentity(converted)
+}
+
+// PublicKeyOf returns the Ed25519 key that a peer id contains.
+func PublicKeyOf(id PeerID) (ed25519.PublicKey, error) {
+	key, err := id.ExtractPublicKey()
+	if err != nil || key.Type() != crypto.Ed25519 {
+		return nil, fmt.Errorf("peer id %s does not contain an Ed25519 key", id)
+	}
+	return key.Raw()
+}
+
+// MutualTLS returns a function that configures either side of one TLS connection on which this identity and a remote
+// peer authenticate each other, with libp2p's certificates.
+func (i Identity) MutualTLS(remote PeerID) (func() *tls.Config, error) {
+	if err := remote.Validate(); err != nil {
+		return nil, err // libp2p would accept any peer
+	}
+	certified, err := libp2ptls.NewIdentity(i.key)
+	if err != nil {
+		return nil, fmt.Errorf("creating a TLS certificate: %w", err)
+	}
+	return func() *tls.Config {
+		cfg, _ := certified.ConfigForPeer(remote)
+		cfg.NextProtos = nil // the connection does not carry libp2p's protocols
+		return cfg
+	}, nil
 }
 
 func newIdentity(key crypto.PrivKey) (Identity, error) {

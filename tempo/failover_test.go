@@ -396,6 +396,7 @@ func TestBackupReplacesANodeThatStillResponds(t *testing.T) {
 		"behind":       func(c *cluster) { c.backup.extendBy(2 * maxNodeLag) },
 		"errors":       failWith(internal),
 		"no logs":      failWith(internal, "eth_getLogs"),
+		"no state":     failWith(internal, "eth_call"),
 		"rate limited": failWith(rpcError{code: 429, message: "compute units exceeded"}),
 		"pruned":       func(c *cluster) { c.chain.markPruned(tx76.Slot{}) },
 	} {

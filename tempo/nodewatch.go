@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/holiman/uint256"
 )
 
 const (
@@ -18,6 +21,8 @@ const (
 	// maxNodeLag is how many blocks a node may be behind the highest block seen. Blocks reach nodes at slightly different
 	// times, but a restarted node may be hours behind.
 	maxNodeLag = 8
+	// stateAttempts is the number of failed reads in one check that make a node unusable.
+	stateAttempts = 3
 	// failedPollsPause is the suspension of a node that reports its latest block but cannot be followed.
 	failedPollsPause = 2 * time.Minute
 )
@@ -76,12 +81,19 @@ func (c *Chain) surveyNodes(ctx context.Context, previous []uint64) survey {
 
 var errNoHeight = errors.New("it does not report its latest block")
 
-// heightOf returns the number of a node's latest block.
+// heightOf returns the number of a node's latest block, and an error if the node cannot serve it.
 func (c *Chain) heightOf(ctx context.Context, n *node) (uint64, error) {
 	var latest rpcHeader
 	_, errs := c.exchangeWith(ctx, n, []query{blockQuery(Latest, &latest)})
 	if err := cmp.Or(errs[0], latest.check("the latest block")); err != nil {
 		return 0, fmt.Errorf("%w: %w", errNoHeight, err)
 	}
-	return latest.Number, nil
+	// The follower reads no state, so it does not notice a node that fails only such reads.
+	read := []query{nonceQuery(latest.Header, tx76.Lane{NonceKey: uint256.Int{1}}, new(hexutil.Bytes))}
+	for range stateAttempts {
+		if _, errs = c.exchangeWith(ctx, n, read); errs[0] == nil {
+			return latest.Number, nil
+		}
+	}
+	return latest.Number, fmt.Errorf("it does not read the state of its latest block: %w", errs[0])
 }

@@ -221,7 +221,7 @@ func (c *Config) file(chainID uint64) *netfile.File {
 	for i := range c.Validators {
 		name := ValidatorName(i)
 		member := netfile.Member{Name: name, Weight: 1, Sponsor: netfile.Address(addressOf(c.accountKey("sponsor", name)))}
-		copy(member.Key[:], voteKey(name).Public().(ed25519.PublicKey))
+		copy(member.Key[:], VoteKey(name).Public().(ed25519.PublicKey))
 		member.NodeKey = c.kind().NodeKey(nodeKey(name), vaultMember(name))
 		committee.Members = append(committee.Members, member)
 	}

@@ -38,16 +38,16 @@ func keySeed(use, name string) [32]byte {
 	return sha256.Sum256([]byte("allegro/testnet/" + use + "/" + name))
 }
 
-// voteKey returns a validator's Ed25519 key. The seed was chosen so that the named validators' signer indexes follow
+// VoteKey returns a validator's Ed25519 key. The seed was chosen so that the named validators' signer indexes follow
 // the order of their names.
-func voteKey(name string) ed25519.PrivateKey {
+func VoteKey(name string) ed25519.PrivateKey {
 	seed := keySeed("vote 48", name)
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
 // vaultMember returns the key by which a vault identifies a validator.
 func vaultMember(name string) netfile.Key {
-	member, err := VaultMember(voteKey(name))
+	member, err := VaultMember(VoteKey(name))
 	if err != nil {
 		panic("testnet: deriving a key from a fixed seed: " + err.Error())
 	}

@@ -111,7 +111,7 @@ func (n *Network) build(p *Peer) (_ peer.Role, err error) {
 	switch p.Role {
 	case p2p.RoleValidator:
 		cfg := validator.ConfigOn(p.peer)
-		cfg.Signer, cfg.Settlement.Sponsor = validator.NewKeySigner(voteKey(p.Name)), n.cfg.accountKey("sponsor", p.Name)
+		cfg.Signer, cfg.Settlement.Sponsor = validator.NewKeySigner(VoteKey(p.Name)), n.cfg.accountKey("sponsor", p.Name)
 		cfg.Settlement.BlockTime = n.cfg.BlockTime
 		if n.cfg.TakeBack {
 			cfg.Chain = gatedChain{p.peer.Chain, &n.gate}

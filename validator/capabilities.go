@@ -17,8 +17,8 @@ import (
 )
 
 // The interfaces in this file are capabilities: methods that a [Chain] or a [Signer] has in addition to the required
-// ones. [tempo.Chain] and [KeySigner] have all of them, and so does a wrapper that embeds one of these types. A wrapper
-// that embeds only the interface Chain or Signer hides them.
+// ones. [tempo.Chain] and [KeySigner] have all that they need, and so does a wrapper that embeds one of these types. A
+// wrapper that embeds only the interface Chain or Signer hides them.
 //
 // [New] fails if the network requires a missing capability, reports the health condition "capabilities" if a missing
 // one disables a feature, and logs the others.
@@ -82,6 +82,23 @@ type VaultSigner interface {
 	SignList(ctx context.Context, committee *fastpay.Committee, list []fastpay.ID) ([64]byte, error)
 }
 
+// PaymentSigner is a [Signer] that checks the payments for which it signs, as package signer does. It replaces SignBatch
+// and [VaultSigner]. An error of SignPayments stops the validator's signing, so it should retry temporary failures.
+type PaymentSigner interface {
+	// SignPayments signs the Merkle root of the payments' ids; see [fastpay.Committee.SignRoot].
+	SignPayments(ctx context.Context, committee *fastpay.Committee, payments []fastpay.Envelope) ([]byte, error)
+	// SignSettlement signs payments that a vault settles together; see [fastpay.Committee.SignList].
+	SignSettlement(ctx context.Context, committee *fastpay.Committee, batch SettlementBatch) ([64]byte, error)
+}
+
+// SettlementBatch is the content of a settlement batch, with the [fastpay.Board.Certification] of each payment for which
+// the validator has not voted.
+type SettlementBatch struct {
+	Payments []fastpay.Envelope
+	QCs      []*fastpay.QC
+	Between  []fastpay.Envelope
+}
+
 // SuccessionSigner is a [Signer] that signs committee changes. Without it, the validator cannot propose a committee,
 // and the other validators must sign the succession.
 type SuccessionSigner interface {
@@ -111,6 +128,7 @@ type capabilities struct {
 	blocks    BlockInspector
 
 	localKey       *KeySigner // its signatures need no verification
+	payments       PaymentSigner
 	vaultSigner    VaultSigner
 	successions    SuccessionSigner
 	signVotes      func(ctx context.Context, c *fastpay.Committee, count int, root common.Hash) ([]byte, error)
@@ -139,6 +157,7 @@ func resolveCapabilities(cfg *Config) (c capabilities, err error) {
 		c.memos = resolve[MemoReader](cfg.Chain, &c.missing, "Memos", "this validator takes no part in committee changes")
 		c.successions = resolve[SuccessionSigner](cfg.Signer, &c.missing, "SignSuccession, SignProposal", "this validator cannot propose or sign committee changes")
 	}
+	c.payments, _ = cfg.Signer.(PaymentSigner)
 	c.localKey, _ = cfg.Signer.(*KeySigner)
 	if cfg.Rules.LaneKind() == fastpay.VaultLane {
 		err = c.resolveVault(cfg)
@@ -157,13 +176,14 @@ func resolveCapabilities(cfg *Config) (c capabilities, err error) {
 
 func (c *capabilities) resolveVault(cfg *Config) error {
 	var ok bool
-	if c.vaultSigner, ok = cfg.Signer.(VaultSigner); !ok {
+	if c.vaultSigner, ok = cfg.Signer.(VaultSigner); ok {
+		c.signVotes = c.vaultSigner.SignVaultVotes
+	} else if c.payments == nil {
 		return errors.New("validator: a network with a vault requires Config.Signer to be a validator.VaultSigner (SignVaultVotes, SignList)")
 	}
 	if c.vault, ok = cfg.Chain.(VaultChain); !ok {
 		return errors.New("validator: a network with a vault requires Config.Chain to be a validator.VaultChain (Accounts, View, ViewAt)")
 	}
-	c.signVotes = c.vaultSigner.SignVaultVotes
 	c.blocks = resolve[BlockInspector](cfg.Chain, &c.missing, "Receipts, BlockGas", "a reverted settlement batch raises the tip and is not split")
 	if c.successions == nil {
 		return nil

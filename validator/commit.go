@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -85,7 +86,7 @@ func (v *Validator) runSigner(ctx context.Context) error {
 // sign signs synced votes under one root and distributes them.
 func (v *Validator) sign(ctx context.Context, b ballot) error {
 	start := v.cfg.Now()
-	batch, err := v.signBatch(ctx, b.committee, b.ids, b.root)
+	batch, err := v.signBatch(ctx, b.committee, b.voteSet)
 	v.traceBatch("validator.sign", b.ids, start, err)
 	if batch == nil {
 		return err
@@ -110,33 +111,48 @@ func (v *Validator) sign(ctx context.Context, b ballot) error {
 }
 
 // signBatch signs votes whose root is on disk. It returns nil if signing has stopped since they were decided.
-func (v *Validator) signBatch(ctx context.Context, committee common.Hash, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error) {
-	if !v.maySign(committee, len(ids)) {
+func (v *Validator) signBatch(ctx context.Context, committee common.Hash, votes voteSet) (*fastpay.Batch, error) {
+	if !v.maySign(committee, len(votes.ids)) {
 		return nil, nil
 	}
-	batch, err := v.askSigner(ctx, v.engine.seats.of(committee).seat, ids, root)
-	if err != nil || !v.maySign(committee, len(ids)) {
+	batch, err := v.askSigner(ctx, v.engine.seats.of(committee).seat, votes)
+	if err != nil || !v.maySign(committee, len(votes.ids)) {
 		return nil, err // signing stopped during the request, and the signature was never published
 	}
 	return batch, nil
 }
 
 // askSigner returns the signed votes. It verifies the signature unless the key is in this process.
-func (v *Validator) askSigner(ctx context.Context, seat seat, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error) {
+func (v *Validator) askSigner(ctx context.Context, seat seat, votes voteSet) (*fastpay.Batch, error) {
 	if own := v.caps.localKey; own != nil {
-		return fastpay.SignBatch(seat.committee, seat.index, ids, own.key)
+		return fastpay.SignBatch(seat.committee, seat.index, votes.ids, own.key)
 	}
 	v.signing.Begin()
 	defer v.signing.End()
-	signature, err := v.caps.signVotes(ctx, seat.committee, len(ids), root)
+	signature, err := v.signVotes(ctx, seat.committee, votes)
 	if err != nil {
 		return nil, fmt.Errorf("signing votes: %w", err)
 	}
-	batch, err := fastpay.NewBatch(seat.committee, seat.index, ids, signature)
+	batch, err := fastpay.NewBatch(seat.committee, seat.index, votes.ids, signature)
 	if err != nil {
 		return nil, fmt.Errorf("the signer's signature does not verify: %w", err)
 	}
 	return batch, nil
+}
+
+func (v *Validator) signVotes(ctx context.Context, c *fastpay.Committee, votes voteSet) ([]byte, error) {
+	if v.caps.payments != nil {
+		return v.caps.payments.SignPayments(ctx, c, appendEnvelopes(nil, votes.payments...))
+	}
+	return v.caps.signVotes(ctx, c, len(votes.ids), votes.root)
+}
+
+func appendEnvelopes(to []fastpay.Envelope, payments ...*fastpay.Tx) []fastpay.Envelope {
+	to = slices.Grow(to, len(payments))
+	for _, tx := range payments {
+		to = append(to, tx.Envelope())
+	}
+	return to
 }
 
 // maySign reports whether decided votes may still be signed, and logs if they may not.

@@ -36,7 +36,37 @@ func (s cosigner) Cosign(ctx context.Context, c *fastpay.Committee, list []fastp
 	if _, reason := s.v.MaySign(c.ID()); reason != nil {
 		return [64]byte{}, reason
 	}
-	return s.v.caps.vaultSigner.SignList(ctx, c, list)
+	if s.v.caps.payments == nil {
+		return s.v.caps.vaultSigner.SignList(ctx, c, list)
+	}
+	var batch SettlementBatch
+	if s.v.replica.Read(func(b *fastpay.Board) { batch, err = settlementBatch(b, seat.index, list) }); err != nil {
+		return [64]byte{}, err
+	}
+	return s.v.caps.payments.SignSettlement(ctx, c, batch)
+}
+
+// settlementBatch collects the evidence that a [PaymentSigner] requires.
+func settlementBatch(b *fastpay.Board, self int, list []fastpay.ID) (batch SettlementBatch, err error) {
+	covered := make(map[fastpay.ID]bool)
+	for _, id := range list {
+		tx, held := b.Tx(id)
+		if !held {
+			return batch, fmt.Errorf("payment %s has been evicted", id)
+		}
+		if batch.Payments = appendEnvelopes(batch.Payments, tx); b.Voted(id, self) || covered[id] {
+			continue
+		}
+		qc, between := b.Certification(id)
+		if qc == nil {
+			return batch, fmt.Errorf("the QC that certifies payment %s has been evicted", id)
+		}
+		batch.QCs, batch.Between = append(batch.QCs, qc), appendEnvelopes(batch.Between, between...)
+		for _, successor := range append(between, qc.Tx()) {
+			covered[successor.ID()] = true
+		}
+	}
+	return batch, nil
 }
 
 // collect asks all validators to sign a batch, and returns the first signatures that reach a quorum.

@@ -2,6 +2,8 @@ package validator
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -41,10 +43,11 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 	if seat == nil {
 		return nil // not a member in this epoch
 	}
-	v.node.Lacks(v.shortages()...)
 	signature, err := v.cfg.Signer.SignHead(ctx, committee, seat.index, view)
+	v.signerErr.Store(new(err))
+	v.node.Lacks(v.shortages()...)
 	if err != nil {
-		return err
+		return errors.Join(err, v.repeatHead(ctx, seat.seat))
 	}
 	head, err := fastpay.NewHead(committee, seat.index, view, signature)
 	if err != nil {
@@ -54,4 +57,14 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 		return nil // a newer head is already published
 	}
 	return v.node.PublishHead(ctx, head)
+}
+
+// repeatHead publishes the last signed Head again, so that peers receive the shortages of a validator that cannot sign.
+func (v *Validator) repeatHead(ctx context.Context, s seat) error {
+	var heads []*fastpay.Head
+	v.replica.Read(func(b *fastpay.Board) { heads = b.Heads(s.committee.ID()) })
+	if i := slices.IndexFunc(heads, func(h *fastpay.Head) bool { return h.Signer() == s.index }); i >= 0 {
+		return v.node.PublishHead(ctx, heads[i])
+	}
+	return nil
 }

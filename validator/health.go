@@ -50,6 +50,9 @@ func (v *Validator) judgeSigning(health.Severity) health.Finding {
 
 // judgeVoting checks the results of a validator that may vote, and so covers causes that judgeSigning does not know.
 func (v *Validator) judgeVoting(health.Severity) health.Finding {
+	if err := v.signerErr.Load(); err != nil && *err != nil {
+		return health.Bad(health.Down, "start the signer, or repair the connection to it", "this validator cannot sign: %v", *err)
+	}
 	if stalled := max(v.cfg.Store.Stalled(), v.signing.Stalled()); stalled > health.MaxStall {
 		return health.Bad(health.Down, "check the disk and the signer", "votes have been waiting to be stored or signed for %s", stalled.Round(time.Second))
 	}

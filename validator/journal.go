@@ -39,12 +39,17 @@ func newJournal(store *replica.Store, r *replica.Replica, rules *fastpay.Rules) 
 	return &journal{store: store, replica: r, rules: rules, rounds: make(map[common.Hash]round)}
 }
 
-// ballot holds votes for payments of one committee under one Merkle root.
+// voteSet holds votes under one Merkle root.
+type voteSet struct {
+	ids      []fastpay.ID // ascending
+	root     common.Hash
+	payments []*fastpay.Tx // in any order
+}
+
+// ballot holds the votes of one sync for one committee.
 type ballot struct {
+	voteSet
 	committee common.Hash
-	ids       []fastpay.ID // ascending
-	root      common.Hash
-	payments  []*fastpay.Tx
 	round     round // the gossip round, up to and including this ballot
 }
 

@@ -25,19 +25,18 @@ const (
 type round struct {
 	number uint64 // counts the rounds of a committee
 	end    time.Time
-	ids    []fastpay.ID // ascending
-	root   common.Hash
+	voteSet
 }
 
 // with adds a ballot's votes to the round, or starts a new round if this one has ended or is full.
 func (r round) with(b *ballot, c *fastpay.Committee, now time.Time) (round, error) {
 	if !now.Before(r.end) || len(r.ids)+len(b.ids) > fastpay.MaxBatch {
 		wait := min(time.Duration(max(len(r.ids), 1))*roundPace, maxRound)
-		return round{number: r.number + 1, end: now.Add(wait), ids: b.ids, root: b.root}, nil
+		return round{number: r.number + 1, end: now.Add(wait), voteSet: b.voteSet}, nil
 	}
 	ids := slices.Concat(r.ids, b.ids)
 	root, err := c.BatchRoot(ids)
-	return round{number: r.number, end: r.end, ids: ids, root: root}, err
+	return round{number: r.number, end: r.end, voteSet: voteSet{ids, root, slices.Concat(r.payments, b.payments)}}, err
 }
 
 func (b *ballot) sameRound(other *ballot) bool {
@@ -54,7 +53,7 @@ type signedBatch struct {
 type publisher struct {
 	signed chan signedBatch // from the signer
 	now    func() time.Time
-	sign   func(ctx context.Context, committee common.Hash, ids []fastpay.ID, root common.Hash) (*fastpay.Batch, error)
+	sign   func(ctx context.Context, committee common.Hash, votes voteSet) (*fastpay.Batch, error)
 	failed func(error) // reports an error of the signer
 	gossip func(context.Context, *fastpay.Batch) error
 }
@@ -87,7 +86,7 @@ func (p *publisher) publish(ctx context.Context, last signedBatch) {
 	votes, round := last.votes, last.ballot.round
 	if len(round.ids) > len(votes.IDs()) {
 		var err error
-		if votes, err = p.sign(ctx, last.ballot.committee, round.ids, round.root); err != nil && ctx.Err() == nil {
+		if votes, err = p.sign(ctx, last.ballot.committee, round.voteSet); err != nil && ctx.Err() == nil {
 			p.failed(err)
 		}
 		if votes == nil {

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -70,6 +71,20 @@ func (s *KeySigner) SignVaultSuccessor(_ context.Context, committee, successor c
 // SignProposal implements [SuccessionSigner].
 func (s *KeySigner) SignProposal(_ context.Context, content []byte) ([]byte, error) {
 	return s.sign(fastpay.ProposalDigest(content)), nil
+}
+
+// SignSeat signs the acceptance of a seat in a proposed committee; see [fastpay.Seat].
+func (s *KeySigner) SignSeat(_ context.Context, chainID uint64, m netfile.Member) ([]byte, error) {
+	return netfile.SignSeat(chainID, m, s.key), nil
+}
+
+// VaultKey returns the key that identifies the validator to a vault.
+func (s *KeySigner) VaultKey(context.Context) (netfile.Key, error) {
+	key, err := fastpay.VaultKey(s.key)
+	if err != nil {
+		return netfile.Key{}, err
+	}
+	return fastpay.VaultVoter(key), nil
 }
 
 func (s *KeySigner) sign(digest common.Hash) []byte { return ed25519.Sign(s.key, digest[:]) }

@@ -92,7 +92,7 @@ func TestVotesAreGossipedInRounds(t *testing.T) {
 			go func() { _ = v.publisher.run(t.Context()) }()
 			vote := func(payer int) fastpay.ID {
 				b := w.votes(v.journal, w.tx(payer, 0, ""))[0]
-				batch, err := v.signBatch(t.Context(), b.committee, b.ids, b.root)
+				batch, err := v.signBatch(t.Context(), b.committee, b.voteSet)
 				require.NoError(t, err)
 				v.publisher.signed <- signedBatch{batch, b}
 				synctest.Wait()
@@ -126,12 +126,12 @@ func TestFullRoundIsNotTheNext(t *testing.T) {
 	for i := range ids {
 		ids[i] = fastpay.ID{byte(i >> 8), byte(i)}
 	}
-	full, committee := ballot{ids: ids}, newFixture(t).committee
+	full, committee := ballot{voteSet: voteSet{ids: ids}}, newFixture(t).committee
 	var err error
 	full.round, err = round{}.with(&full, committee, now)
 	require.NoError(t, err)
 	for range 2 {
-		next := ballot{ids: ids}
+		next := ballot{voteSet: voteSet{ids: ids}}
 		next.round, err = full.round.with(&next, committee, now)
 		require.NoError(t, err)
 		require.False(t, full.sameRound(&next))

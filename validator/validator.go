@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -38,8 +39,9 @@ type Validator struct {
 
 	registrations registrations
 
-	missed  missedVotes
-	signing wake.Progress // of requests to the signer
+	missed    missedVotes
+	signing   wake.Progress         // of requests to the signer
+	signerErr atomic.Pointer[error] // the result of signing the last Head
 
 	election *election // nil if this validator takes no part in committee changes; owned by followChain
 

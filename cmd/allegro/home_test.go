@@ -95,7 +95,7 @@ func TestIDDocument(t *testing.T) {
 			require.NoError(t, err)
 			vote, err := h.VoteKey()
 			require.NoError(t, err)
-			inVault, err := api.VaultKeyOf(vote)
+			inVault, err := api.VaultKeyOf(vote.Private)
 			require.NoError(t, err)
 			key = fmt.Sprintf("%q,\n  \"vault_key\": %q", public, inVault)
 		}

@@ -77,6 +77,7 @@ func newApp() *cli.Command {
 			dev.DevchainCommand(),
 			node.InitCommand(),
 			node.ValidatorCommand(),
+			node.SignerCommand(),
 			node.ClientCommand(),
 			node.AggregatorCommand(),
 			wallet.PayCommand(),

@@ -36,6 +36,8 @@ func TestSystemdUnit(t *testing.T) {
 	require.Contains(t, string(data), fmt.Sprintf("\nRestartPreventExitStatus=%d\n", cli.ExitUsage))
 	require.NotEqual(t, cli.ExitUsage, cli.ExitInUse)
 
+	require.NotRegexp(t, `(?m)^MemoryDenyWriteExecute`, string(data), "it kills a delivery.command that runs in Node")
+
 	analyze := debianTool(t, "systemd-analyze", "systemd")
 	program, err := os.Executable() // verify looks for the program
 	require.NoError(t, err)

@@ -68,7 +68,7 @@ func secretsOf(dir string) (secrets []string, err error) {
 	vote, err := h.VoteKey()
 	switch {
 	case err == nil:
-		key(vote.Seed())
+		key(vote.Private.Seed())
 	case !errors.Is(err, home.ErrNoKey): // only a validator has a vote key
 		return nil, err
 	}

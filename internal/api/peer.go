@@ -21,6 +21,7 @@ type Self struct {
 	VaultKey      *netfile.Key     `json:"vault_key,omitempty"` // identifies a validator to the vault
 	Account       *netfile.Address `json:"account"`             // a client's account or a validator's sponsor; null if it has none
 	SeatProof     *string          `json:"seat_proof"`          // hex signature by the vote key over this validator's committee entry; null for other roles
+	Signer        string           `json:"signer,omitempty"`    // the address of the process that holds the vote key
 	Home          string           `json:"home"`
 	NetworkDigest *string          `json:"network_digest"` // of the whole network.toml; null if the home has no valid one
 	Version       string           `json:"version"`        // of the program

@@ -7,7 +7,6 @@ package control
 
 import (
 	"context"
-	"crypto/ed25519"
 	"errors"
 	"net"
 	"net/http"
@@ -127,7 +126,7 @@ func Open(ctx context.Context, h *home.Home, opts Options, configure func(*peer.
 		return nil, err
 	}
 	if s.VoteKey != nil {
-		if err := s.keepLock(h.LockVoteKey(s.VoteKey.Public().(ed25519.PublicKey), opts.Command)); err != nil {
+		if err := s.keepLock(h.LockVoteKey(s.VoteKey.Public[:], opts.Command)); err != nil {
 			return nil, err
 		}
 	}

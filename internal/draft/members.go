@@ -1,7 +1,7 @@
 package draft
 
 import (
-	"crypto/ed25519"
+	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -124,40 +124,41 @@ func (d *Draft) readMember(path string) (m netfile.Member, err error) {
 // ErrNotAMember reports that a vote key has no seat, so that it can be replaced without a proposal.
 var ErrNotAMember = errors.New("is not in the newest committee, so there is nothing to rotate")
 
+// SeatSigner holds a vote key.
+type SeatSigner interface {
+	Key() [32]byte
+	VaultKey(ctx context.Context) (netfile.Key, error)
+	SignSeat(ctx context.Context, chainID uint64, m netfile.Member) ([]byte, error)
+}
+
 // RotateKey replaces the vote key of the validator that votes with current, and signs its seat with the new key. It calls
 // nextKey for that key only if current has a seat. The draft may already contain the new key.
-func (d *Draft) RotateKey(current ed25519.PrivateKey, nextKey func() (ed25519.PrivateKey, error)) error {
+func (d *Draft) RotateKey(ctx context.Context, current netfile.Key, nextKey func() (SeatSigner, error)) error {
 	i := seatOf(d.Members, current)
 	if i < 0 && seatOf(Newest(d.Network).Members, current) < 0 {
-		return fmt.Errorf("this validator's key %s %w", publicKey(current), ErrNotAMember)
+		return fmt.Errorf("this validator's key %s %w", current, ErrNotAMember)
 	}
 	next, err := nextKey()
 	if err != nil {
 		return err
 	}
 	if i < 0 {
-		if i = seatOf(d.Members, next); i < 0 {
+		if i = seatOf(d.Members, next.Key()); i < 0 {
 			return errors.New("the next committee has already been chosen, and this validator is not in it")
 		}
 	}
 	m := &d.Members[i]
-	m.Key = publicKey(next)
-	if d.Network.Chain.Lane == netfile.VaultLane {
-		vaultKey, err := api.VaultKeyOf(next)
-		if err != nil {
+	if m.Key = next.Key(); d.Network.Chain.Lane == netfile.VaultLane {
+		if m.NodeKey, err = next.VaultKey(ctx); err != nil {
 			return err
 		}
-		m.NodeKey = *vaultKey
 	}
-	d.proofs[m.Key] = hex.EncodeToString(netfile.SignSeat(d.Network.Chain.ID, *m, next))
-	return nil
-}
-
-func publicKey(key ed25519.PrivateKey) netfile.Key {
-	return netfile.Key(key.Public().(ed25519.PublicKey))
+	proof, err := next.SignSeat(ctx, d.Network.Chain.ID, *m)
+	d.proofs[m.Key] = hex.EncodeToString(proof)
+	return err
 }
 
 // seatOf returns the index of the member that votes with key, or -1.
-func seatOf(members []netfile.Member, key ed25519.PrivateKey) int {
-	return slices.IndexFunc(members, func(m netfile.Member) bool { return m.Key == publicKey(key) })
+func seatOf(members []netfile.Member, key netfile.Key) int {
+	return slices.IndexFunc(members, func(m netfile.Member) bool { return m.Key == key })
 }

@@ -1,7 +1,6 @@
 package home
 
 import (
-	"crypto/ed25519"
 	"encoding/hex"
 
 	"github.com/allegro-p2p/allegro/internal/api"
@@ -44,12 +43,17 @@ func (h *Home) Describe(version string) (*api.Self, error) {
 	if err != nil {
 		return nil, err
 	}
-	self.ValidatorKey = new(netfile.Key(key.Public().(ed25519.PublicKey)))
-	if self.VaultKey, err = api.VaultKeyOf(key); err != nil {
-		return nil, err
+	return self, key.Describe(self, file)
+}
+
+// Describe adds the key to a peer's identity. The vault key and the proof of the seat require the private key, and the
+// proof also a network file, which may be nil.
+func (k *VoteKey) Describe(self *api.Self, file *netfile.File) (err error) {
+	if self.ValidatorKey, self.Signer = &k.Public, k.Signer; k.Private == nil {
+		return nil
 	}
-	if networkErr == nil && self.Account != nil {
-		self.SeatProof = new(hex.EncodeToString(netfile.SignSeat(file.Chain.ID, api.MemberOf(self, file.Chain.Lane), key)))
+	if self.VaultKey, err = api.VaultKeyOf(k.Private); err == nil && file != nil && self.Account != nil {
+		self.SeatProof = new(hex.EncodeToString(netfile.SignSeat(file.Chain.ID, api.MemberOf(self, file.Chain.Lane), k.Private)))
 	}
-	return self, nil
+	return err
 }

@@ -3,6 +3,7 @@ package home
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -84,6 +85,14 @@ func writeNew(path string, data []byte, ownerRef string) error {
 // writeAtomic writes and syncs a temporary file next to path, assigns it to the owner of ownerRef, and moves it to path
 // with put.
 func writeAtomic(path string, data []byte, mode fs.FileMode, ownerRef string, put func(from, to string) error) error {
+	return writeStream(path, mode, ownerRef, put, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	})
+}
+
+// writeStream is like writeAtomic for the content that fill writes.
+func writeStream(path string, mode fs.FileMode, ownerRef string, put func(from, to string) error, fill func(io.Writer) error) error {
 	create := os.CreateTemp
 	if mode&0o077 == 0 {
 		create = private.CreateTemp
@@ -93,7 +102,7 @@ func writeAtomic(path string, data []byte, mode fs.FileMode, ownerRef string, pu
 		return err
 	}
 	defer os.Remove(f.Name())
-	_, err = f.Write(data)
+	err = fill(f)
 	if err == nil {
 		err = f.Chmod(mode)
 	}

@@ -97,7 +97,7 @@ func TestCreateRefuses(t *testing.T) {
 	require.NoError(t, err)
 	_, err = Create(existing.Dir(), DefaultConfig(p2p.RoleValidator))
 	wantError(t, err, ErrTaken)
-	if after, err := existing.VoteKey(); err != nil || !after.Equal(before) {
+	if after, err := existing.VoteKey(); err != nil || !after.Private.Equal(before.Private) {
 		t.Errorf("the vote key of the home that was there changed: %v", err)
 	}
 

@@ -3,7 +3,6 @@ package home
 import (
 	"context"
 	"crypto/ecdsa"
-	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,8 +24,8 @@ import (
 // database or connection, so a command can find startup errors without starting the peer.
 type Inputs struct {
 	Identity   p2p.Identity
-	VoteKey    ed25519.PrivateKey // validators only
-	Account    *common.Address    // a client's account or a validator's sponsor
+	VoteKey    *VoteKey        // validators only
+	Account    *common.Address // a client's account or a validator's sponsor
 	AccountKey *ecdsa.PrivateKey
 	OtherKeys  []*ecdsa.PrivateKey // a client's other accounts
 	Keyring    *Keyring            // opens accounts that are added later; nil if the role has no account
@@ -115,7 +114,7 @@ func (h *Home) parseAmount(key, text string, asset netfile.Asset) (uint256.Int, 
 // checkSponsor rejects a sponsor other than the one in the network file. Peers would treat an unlisted sponsor as an
 // ordinary payer and count on its balance, which gas costs reduce.
 func (in *Inputs) checkSponsor(h *Home) error {
-	key, sponsor := netfile.Key(in.VoteKey.Public().(ed25519.PublicKey)), netfile.Address(*in.Account)
+	key, sponsor := in.VoteKey.Public, netfile.Address(*in.Account)
 	for _, c := range in.File.AllCommittees() {
 		for _, m := range c.Members {
 			if m.Key == key && m.Sponsor != sponsor {

@@ -2,6 +2,7 @@ package home
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -11,9 +12,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/netfile/strict"
 )
 
@@ -77,9 +80,19 @@ func (h *Home) VoteKeyPath() string { return filepath.Join(h.dir, keysName, vote
 // pemType is the type of a PEM block with a PKCS #8 key.
 const pemType = "PRIVATE KEY"
 
-// VoteKey reads the validator's Ed25519 vote key: a PKCS #8 key in PEM, as OpenSSL
-// writes it.
-func (h *Home) VoteKey() (ed25519.PrivateKey, error) {
+// VoteKey is a validator's Ed25519 vote key. Its file holds a PKCS #8 key in PEM, as OpenSSL writes it, or the address of
+// the signer that has the key.
+type VoteKey struct {
+	Public  netfile.Key
+	Private ed25519.PrivateKey // nil if a signer has it
+	Signer  string             // multiaddr
+}
+
+// VoteKey reads the validator's vote key.
+func (h *Home) VoteKey() (*VoteKey, error) {
+	if ticket, err := h.exportedTo(); ticket != "" || err != nil {
+		return nil, cmp.Or(err, fmt.Errorf("the validator in %s %w", h.dir, ErrExported))
+	}
 	data, err := ReadPrivate(h.VoteKeyPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("vote key %s %w: put it back if it was moved, but do not use a copy, which could vote twice; or create one with allegro key new --kind validator and have it added to the next committee", h.VoteKeyPath(), ErrNoKey)
@@ -94,10 +107,13 @@ func (h *Home) VoteKey() (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-func parseVoteKey(data []byte) (ed25519.PrivateKey, error) {
+func parseVoteKey(data []byte) (*VoteKey, error) {
 	data, err := strict.Text(data)
 	if err != nil {
 		return nil, err
+	}
+	if address := strings.TrimSpace(string(data)); strings.HasPrefix(address, "/") && !strings.ContainsAny(address, "\r\n") {
+		return SignerKey(address)
 	}
 	block, rest := pem.Decode(data)
 	if block == nil || block.Type != pemType || len(bytes.TrimSpace(rest)) > 0 {
@@ -111,7 +127,7 @@ func parseVoteKey(data []byte) (ed25519.PrivateKey, error) {
 	if !ok {
 		return nil, fmt.Errorf("is a key of type %T: a vote key must be Ed25519", parsed)
 	}
-	return key, nil
+	return &VoteKey{Public: netfile.Key(key.Public().(ed25519.PublicKey)), Private: key}, nil
 }
 
 // NewVoteKey generates a vote key. The error wraps [ErrKeyExists] if the home has one. Otherwise any next vote key is
@@ -143,7 +159,7 @@ func newVoteKey() ([]byte, error) {
 }
 
 // NextVoteKey returns the key that will replace the current vote key, and generates it if necessary.
-func (h *Home) NextVoteKey() (ed25519.PrivateKey, error) {
+func (h *Home) NextVoteKey() (*VoteKey, error) {
 	path := filepath.Join(h.dir, keysName, nextVoteName)
 	data, err := ReadPrivate(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -176,10 +192,10 @@ func (h *Home) ReplaceVoteKey(c *fastpay.Committee) (replaced bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if _, seat := c.Index(current.Public().(ed25519.PublicKey)); seat {
+	if _, seat := c.Index(current.Public[:]); seat {
 		return false, nil
 	}
-	if _, seat := c.Index(next.Public().(ed25519.PublicKey)); !seat {
+	if _, seat := c.Index(next.Public[:]); !seat {
 		return false, nil
 	}
 	return true, os.Rename(path, h.VoteKeyPath())

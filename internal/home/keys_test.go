@@ -57,7 +57,7 @@ func TestVoteKeyFile(t *testing.T) {
 		writePrivate(t, path, c.data)
 		key, err := h.VoteKey()
 		if c.want == "" {
-			if err != nil || !key.Equal(good) {
+			if err != nil || !key.Private.Equal(good) {
 				t.Errorf("%s: %v", c.name, err)
 			}
 			continue
@@ -84,13 +84,13 @@ func TestVoteKeyIsNeverOverwritten(t *testing.T) {
 	writePrivate(t, file, append([]byte(bom), privatePEM(t, other)...))
 	wantError(t, h.NewVoteKey(), ErrKeyExists, h.VoteKeyPath(), "move it away")
 	wantError(t, h.ImportVoteKey(file), ErrKeyExists)
-	if after, err := h.VoteKey(); err != nil || !after.Equal(before) {
+	if after, err := h.VoteKey(); err != nil || !after.Private.Equal(before.Private) {
 		t.Errorf("the key changed: %v", err)
 	}
 
 	require.NoError(t, os.Remove(h.VoteKeyPath()))
 	require.NoError(t, h.ImportVoteKey(file))
-	if got, err := h.VoteKey(); err != nil || !got.Equal(other) {
+	if got, err := h.VoteKey(); err != nil || !got.Private.Equal(other) {
 		t.Errorf("the imported key is another one: %v", err)
 	}
 	if got := mode(t, h.VoteKeyPath()); got != 0o600 {
@@ -162,11 +162,11 @@ func TestNewVoteKeyHasNoNext(t *testing.T) {
 	if err := h.NewVoteKey(); !errors.Is(err, ErrKeyExists) {
 		t.Fatalf("the key is there: %v", err)
 	}
-	if same, err := h.NextVoteKey(); err != nil || !same.Equal(next) {
+	if same, err := h.NextVoteKey(); err != nil || !same.Private.Equal(next.Private) {
 		t.Fatalf("the next key has changed: %v", err)
 	}
 	require.NoError(t, errors.Join(os.Remove(h.VoteKeyPath()), h.NewVoteKey()))
-	if other, err := h.NextVoteKey(); err != nil || other.Equal(next) {
+	if other, err := h.NextVoteKey(); err != nil || other.Private.Equal(next.Private) {
 		t.Fatalf("the lost key's successor was kept: %v", err)
 	}
 }

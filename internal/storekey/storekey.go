@@ -87,3 +87,11 @@ const (
 	AggregatorTerm     = 'T' // search term ‖ position → tx id
 	AggregatorIndexed  = 'U' // position up to which AggregatorTerm is complete
 )
+
+// Prefixes of signers.
+const (
+	SignerKey         = 'k' // public vote key
+	SignerVotes       = 'v' // committee id ‖ asset ‖ sender ‖ seq → votes
+	SignerSuccession  = 's' // committee id → proposal hash of its successor
+	SignerAppointment = 'a' // committee id → id of its successor in a vault
+)

@@ -12,6 +12,7 @@ import (
 // localKeys are the keys that may differ between peers of one network.
 var localKeys = map[string]bool{
 	"name": true, "asset.symbol": true, "committee.member.name": true, "committee.member.addresses": true,
+	"committee.member.-": true, // the approver, which only a succession sets
 }
 
 // Every key that peers must agree on changes the digest, and no other key does.

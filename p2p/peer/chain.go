@@ -57,10 +57,8 @@ func (p *Peer) holds(lane tx76.Lane) (held bool) {
 
 // Run calls handle with each update from the chain node until ctx ends or handle fails.
 func (f *Follower) Run(ctx context.Context, handle func(tempo.Update) error) error {
-	select {
-	case <-f.peer.recovery.passed:
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := f.peer.recovery.await(ctx); err != nil {
+		return err
 	}
 	for first := true; ; first = false {
 		err := f.check(ctx)

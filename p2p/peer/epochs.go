@@ -17,6 +17,9 @@ const (
 
 // followEpochs joins and leaves committees as chain time advances.
 func (p *Peer) followEpochs(ctx context.Context, r Role) error {
+	if err := p.recovery.await(ctx); err != nil {
+		return err
+	}
 	joined := map[common.Hash]bool{p.Node.Committee: true}
 	for _, recovery := range p.recovery.unchecked {
 		joined[recovery.Predecessor()] = true // by checkRecoveries
@@ -34,7 +37,7 @@ func (p *Peer) followEpochs(ctx context.Context, r Role) error {
 			case active && !joined[c.ID()]:
 				err = r.Node().Join(c.ID())
 				logger.Infow("joined committee", "epoch", c.Epoch(), "committee", c.ID())
-			case !active && joined[c.ID()] && c.ID() != p.Rules.CommitteeAt(now).ID():
+			case !active && joined[c.ID()] && c.Epoch() < p.Rules.CommitteeAt(now).Epoch(): // a restored block may predate a later one
 				err = r.Node().Leave(c.ID())
 				logger.Infow("left committee", "epoch", c.Epoch(), "committee", c.ID())
 			default:

@@ -58,6 +58,11 @@ func blockOf(b fastpay.Block) health.Block { return health.Block{Number: b.Numbe
 func (w *monitor) chain(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	newest, _, _, seen := w.blocks()
+	select {
+	case <-w.recovery.passed:
+	default:
+		return health.Bad(health.Down, "connect this peer to a validator of the recovered committee", "this peer is checking the recovery in its network file, and follows the chain only afterwards")
+	}
 	if !seen {
 		return health.NoBlock(node, "has not reported a block yet")
 	}

@@ -29,6 +29,16 @@ type recoveryCheck struct {
 	passed    chan struct{}       // closed once the peer may follow the chain
 }
 
+// await waits until the peer may follow the chain.
+func (c *recoveryCheck) await(ctx context.Context) error {
+	select {
+	case <-c.passed:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 func recoveryKey(p *fastpay.Proposal) string { return storekey.PeerRecovery + string(p.Hash().Bytes()) }
 
 // openRecoveries finds the recoveries to check. A new peer has no earlier committee to defend, and trusts its whole file.
@@ -70,9 +80,12 @@ func (p *Peer) checkRecoveries(ctx context.Context, r Role) error {
 	node, open := r.Node(), p.recovery.unchecked
 	release := sync.OnceFunc(func() { close(p.recovery.passed) })
 	for _, recovery := range open {
-		if err := errors.Join(node.Join(recovery.Predecessor()), node.Join(recovery.Committee().ID())); err != nil {
+		if err := errors.Join(node.Join(recovery.Predecessor()), node.Join(p.Successions.Last().ID())); err != nil {
 			return err
 		}
+	}
+	if len(open) > 0 {
+		logger.Infow("checking that the replaced committee has lost its quorum, before following the chain")
 	}
 	select {
 	case <-node.Listening(): // it has begun to dial
@@ -95,9 +108,10 @@ func (p *Peer) checkRecoveries(ctx context.Context, r Role) error {
 			}
 			lost = lost && (voting+undecided < replaced.Quorum() || p.Now().Sub(offline) > recoveryPatience)
 		}
-		if lost {
-			release()
+		if !lost {
+			continue
 		}
+		release()
 		if now, known := chainTime(r); known && now >= open[0].Committee().Start() {
 			if err := p.markChecked(open[0]); err != nil {
 				return err

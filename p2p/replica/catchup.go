@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -172,6 +173,7 @@ const strangerRounds = 6
 // runRepair periodically compares digests with a peer of one kind, taking those peers in turn. Validators have their own
 // loop, so that neither many wallets nor a slow stranger can delay the comparisons that matter.
 func (r *Replica) runRepair(ctx context.Context, network Network, validators bool) error {
+	var waiting unproved
 	for round, turn := 1, 0; ; round++ {
 		wait := repairInterval + time.Duration(r.jitter()*float64(repairInterval)/5)
 		if err := wake.Sleep(ctx, wait); err != nil {
@@ -185,7 +187,14 @@ func (r *Replica) runRepair(ctx context.Context, network Network, validators boo
 		if len(peers) == 0 || len(r.watched()) > 0 {
 			continue // a wallet receives its updates by subscription
 		}
-		if err := r.repair(ctx, network, peers[turn%len(peers)]); err != nil && ctx.Err() == nil {
+		peer := peers[turn%len(peers)]
+		err := r.repair(ctx, network, peer)
+		if validators && r.cfg.VoteKey != nil {
+			var ids []fastpay.ID
+			r.Read(func(b *fastpay.Board) { ids = waiting.next(b) })
+			err = errors.Join(err, r.fetchIDs(ctx, network, peer, kindRepair, ids))
+		}
+		if err != nil && ctx.Err() == nil {
 			logger.Debugw("repair", "error", err)
 		}
 		turn++

@@ -22,6 +22,8 @@ type Config struct {
 	Settle bool
 	// Vault keeps the money in a vault.
 	Vault bool
+	// Signers gives each validator a signer with its own database, which it reaches over TLS on loopback.
+	Signers bool
 	// Tell notifies the payees' applications of certified payments.
 	Tell bool
 	// Dir is the directory, on the disk to measure, in which the peers store their data. Everything is removed
@@ -63,6 +65,8 @@ func (c *Config) Validate() error {
 		return errors.New("aggregators and round trip must not be negative")
 	case c.Program != "" && !c.kind().processes:
 		return errors.New("a network with a vault can only be measured in one process")
+	case c.Program != "" && c.Signers:
+		return errors.New("signers can only be measured in one process")
 	case c.Program != "" && c.RoundTrip > 0:
 		return errors.New("a round trip can only be simulated between peers in one process")
 	}

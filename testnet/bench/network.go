@@ -50,6 +50,8 @@ type Network struct {
 	processes *processes.Net // validators and chain, if they run as processes
 	remotes   []remote       // their metrics
 
+	signers remoteSigners
+
 	stopBlocks context.CancelFunc
 	blocks     chan error // receives the result of makeBlocks; nil if the chain produces its own blocks
 }
@@ -82,6 +84,11 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 			return nil, err
 		}
 		if err := n.findRemotes(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if cfg.Signers {
+		if err := n.signers.start(ctx, &network); err != nil {
 			return nil, err
 		}
 	}
@@ -249,5 +256,5 @@ func (n *Network) Close() error {
 		// Stop the processes even after an interrupt.
 		err = errors.Join(err, n.processes.Down(context.Background()))
 	}
-	return err
+	return errors.Join(err, n.signers.stop())
 }

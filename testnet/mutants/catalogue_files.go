@@ -29,6 +29,7 @@ const (
 	commit            file = "validator/commit.go"
 	direct            file = "validator/internal/settle/direct.go"
 	engine            file = "validator/engine.go"
+	guard             file = "validator/signer/guard.go"
 	journal           file = "validator/journal.go"
 	pool              file = "validator/pool.go"
 	recovery          file = "validator/recover.go"

@@ -185,3 +185,16 @@ var fees = []mutant{
 	behavior("wallet-max-fee", "4.9: a wallet signs no fee above its maximum",
 		file("client/fee.go").first("checkFee", "return nil")),
 }
+
+// operations are the mutants of the rules for signers, copied homes, moves, approvers and recoveries.
+var operations = []mutant{
+	behavior("signer-conflict", "4.4: a signer signs no second payment for a slot", guard.first("checkPair", "return nil")),
+	behavior("signer-clock", "4.4: a signer checks the expiry before a restart by its own clock", guard.skip("checkPair", "if now := g.now()")),
+	behavior("signer-settlement", "4.4: a signer counts a settlement batch as votes", guard.skip("SignSettlement", "if err := g.record(")),
+	behavior("copied-home", "4.4: a validator exits if others are connected to an earlier process with its peer id",
+		file("p2p/clone.go").first("isClone", "return false")),
+	behavior("moved-validator", "3: a peer asks others for the addresses of an unreachable validator", file("p2p/dialer.go").first("search", "return nil")),
+	behavior("approver", "4.8: an approver replaces the sponsor", file("fastpay/proposal.go").first("Approver", "return common.Address{}")),
+	behavior("live-committee", "4.8: a peer refuses a recovery while the committee has a quorum",
+		file("p2p/peer/recovery.go").never("checkRecoveries", "voting >= replaced.Quorum()")),
+}

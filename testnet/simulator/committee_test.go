@@ -109,6 +109,7 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 		h := w.addNewcomer()
 		staying, operators, newKeys[h] = append(staying, h), append(operators, h), h.voteKey
 	}
+	w.fundApprovers(staying)
 	seats, waver := w.newSeats(d, staying, newKeys), d.chance(50)
 	start := chainNow() + w.maxLife + w.seconds(3+w.finalityLag) + 5
 	if waver {
@@ -124,6 +125,9 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 		return nil
 	}
 	w.vote(d, operators, first, waver, propose)
+	if w.hasOperations() && d.chance(70) {
+		w.approveOffline(operators, first)
+	}
 	next := w.awaitChoice(d, old)
 	if next == nil || !w.awaitSuccession(next) {
 		return nil
@@ -161,6 +165,9 @@ func (w *world) newSeats(d dice, members []*host, newKeys map[*host]ed25519.Priv
 			key = newKeys[h]
 		}
 		seat := w.seat(h, key, between(d, 1, heaviest))
+		if w.hasOperations() {
+			seat.Approver = netfile.Address(addressOf(h.approver))
+		}
 		s.members, s.proofs[seat.Key] = append(s.members, seat), netfile.SignSeat(w.rules.ChainID(), seat, key)
 	}
 	return s

@@ -23,7 +23,7 @@ func (w *world) elect() {
 		old := next.predecessor
 		approves := func(e *epoch) bool {
 			return isQuorum(e.committee, func(i int) bool {
-				return w.chain.approvals[approver{fastpay.ApprovalAddress(old.committee.ID()), addressOf(e.members[i].account)}] == next.proposal
+				return w.chain.approvals[approver{fastpay.ApprovalAddress(old.committee.ID()), w.approverOf(e.members[i], e)}] == next.proposal
 			})
 		}
 		next.approved = next.approved || approves(old)

@@ -160,6 +160,9 @@ func (w *world) lastingProblems(h *host) (conditions []string) {
 			conditions = append(conditions, "sponsor", "settling", "quorum")
 		}
 	}
+	if slices.ContainsFunc(w.order, func(other *host) bool { return other.isCopy }) {
+		conditions = append(conditions, "clone") // it lasts ten minutes
+	}
 	if w.budget > 0 {
 		conditions = append(conditions, "budget")
 	}

@@ -21,9 +21,13 @@ import (
 type host struct {
 	name     string
 	role     p2p.Role
-	account  *ecdsa.PrivateKey // a validator's sponsor
-	nodeKey  netfile.Key       // of a validator's chain node, with sub-block lanes
-	wallet   *wallet           // nil unless it is a client
+	account  *ecdsa.PrivateKey            // a validator's sponsor
+	approver *ecdsa.PrivateKey            // a validator's offline account
+	record   *replica.Store               // of a validator's signer, if it has one
+	file     atomic.Pointer[netfile.File] // replaces the network file
+	isCopy   bool                         // a clone has the original's peer id too
+	nodeKey  netfile.Key                  // of a validator's chain node, with sub-block lanes
+	wallet   *wallet                      // nil unless it is a client
 	disk     *disk
 	node     atomic.Pointer[nodeState]
 	replaced sync.Map       // the hashes of transactions that its node has changed, by the hash that the peer knows

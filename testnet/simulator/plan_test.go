@@ -144,6 +144,7 @@ func newPlan(seed uint64) plan {
 	p.length, p.pace = between[time.Duration](d, 15, 45)*time.Second, between[time.Duration](d, 1_000, 3_000)*time.Millisecond
 	p.addEvents(d)
 	p.addAbuse()
+	p.addOperation()
 	if p.board = fastpay.DefaultBoardLimits(); p.evicts() {
 		p.board.Settled = pick(d, 0, 2, 8)
 	}

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -89,7 +90,7 @@ func (w *world) newVoteKey(name string) ed25519.PrivateKey {
 
 func (w *world) addValidator(name string) *host {
 	h := w.addHost(name, p2p.RoleValidator)
-	h.voteKey, h.account = w.newVoteKey(name), w.newAccount(name)
+	h.voteKey, h.account, h.approver = w.newVoteKey(name), w.newAccount(name), w.newAccount(name+"-approver")
 	return h
 }
 
@@ -158,10 +159,11 @@ func (w *world) config() testnet.Config {
 		w.hosts[w.wallets[i].name].wallet.address, w.names[grant.To] = grant.To, w.wallets[i].name
 	}
 	cfg.FS = func(name string) vfs.FS { return w.host(name).disk.mount() }
-	cfg.Place = func(name string, c *p2p.Config) { w.links.Host(name).Configure(c) }
+	cfg.Place = w.place
 	cfg.Addresses = func(name string) []string { return []string{w.links.Host(name).Addr()} }
 	cfg.DialEmbedded, cfg.EditFile, cfg.EditChain = w.dial, w.editFile, w.editChain
 	cfg.EditPeer = func(name string, c *peer.Config) {
+		c.File, c.Node.Listen = cmp.Or(w.host(name).file.Load(), c.File), []string{w.links.Host(name).Listen()}
 		skew := w.host(name).boot().skew
 		c.Now = func() time.Time { return time.Now().Add(skew) }
 	}
@@ -171,7 +173,7 @@ func (w *world) config() testnet.Config {
 		if w.has(abuseKind.name) {
 			c.Limits.Pool = abusedPool
 		}
-		c.Signer = witnessedSigner{validator.NewKeySigner(h.boot().voteKey), w, h, h.boot()}
+		c.Signer = w.newSigner(h)
 		c.Settlement.Sponsor, c.Settlement.Budget, h.boot().store = h.account, w.budget, c.Store
 	}
 	cfg.EditClient = func(name string, c *client.Config) {

@@ -121,7 +121,9 @@ func (w *world) close() {
 	w.tasks.Wait()
 	if w.network != nil {
 		for _, h := range w.order {
-			w.powerOff(h)
+			if w.powerOff(h); h.record != nil {
+				w.must(h.record.Close())
+			}
 		}
 		w.network.Peers = nil // they have stopped, and powerOff has judged their errors
 		w.node.Close()

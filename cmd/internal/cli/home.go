@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/shell"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/validator/signer"
 )
 
 // HomeFlag returns the flag --home, which [OpenHome] and [HomeDir] read.
@@ -154,8 +154,24 @@ func VotePublicKey(h *home.Home) (*netfile.Key, error) {
 	if err != nil {
 		return nil, HomeError(err)
 	}
-	public := netfile.Key(key.Public().(ed25519.PublicKey))
-	return &public, nil
+	return &key.Public, nil
+}
+
+// DialSigner returns a client of a signer that has answered the home's validator, and the signer's vault key.
+func DialSigner(ctx context.Context, h *home.Home, address string) (*signer.Client, *netfile.Key, error) {
+	identity, err := h.Identity()
+	if err != nil {
+		return nil, nil, HomeError(err)
+	}
+	client, err := signer.NewClient(address, identity)
+	if err != nil {
+		return nil, nil, Usage(err)
+	}
+	vaultKey, err := client.VaultKey(ctx)
+	if err != nil {
+		return nil, nil, WithHint(WithCode(ExitUnreachable, err), "the signer must be running with --validator "+identity.PeerID().String())
+	}
+	return client, &vaultKey, nil
 }
 
 // WithArticle returns a role with its indefinite article: "a client", "an aggregator".

@@ -109,7 +109,7 @@ func (w *world) home(role p2p.Role, name string) *home.Home {
 	key, err := h.VoteKey()
 	require.NoError(w.t, err)
 	member := netfile.Member{Name: name, Weight: 1, Sponsor: netfile.Address(account)}
-	copy(member.Key[:], key[32:])
+	copy(member.Key[:], key.Public[:])
 	if len(w.file.Committees) == 0 {
 		w.file.Committees = []netfile.Committee{{Epoch: 1, End: uint64(time.Now().Add(24 * time.Hour).Unix())}}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/validator"
+	"github.com/allegro-p2p/allegro/validator/signer"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -40,8 +41,12 @@ func (d *Daemon) attachValidator() (err error) {
 	if cfg.Settlement.Budget, err = d.Home.Config().Validator.Budget(cfg.Settlement.Budget); err != nil {
 		return err
 	}
-	cfg.Signer, cfg.Settlement.Sponsor = validator.NewKeySigner(d.VoteKey), d.AccountKey
-	v := &validatorRole{server: d.Server, voteKey: d.VoteKey.Public().(ed25519.PublicKey)}
+	if cfg.Settlement.Sponsor = d.AccountKey; d.VoteKey.Signer == "" {
+		cfg.Signer = validator.NewKeySigner(d.VoteKey.Private)
+	} else if cfg.Signer, err = signer.NewClient(d.VoteKey.Signer, d.Identity); err != nil {
+		return err
+	}
+	v := &validatorRole{server: d.Server, voteKey: d.VoteKey.Public[:]}
 	if v.Validator, err = validator.New(cfg); err != nil {
 		return err
 	}
@@ -75,9 +80,9 @@ func (v *validatorRole) describe(doc *api.Self) {
 	if doc.Running.Signing = new(reason == nil); reason != nil {
 		doc.Running.WhyNot = new(reason.Error())
 	}
-	doc.ValidatorKey = new(netfile.Key(v.voteKey))
-	doc.VaultKey, _ = api.VaultKeyOf(s.VoteKey) // fails for one key in 2^128, which then has no vault key
-	doc.SeatProof = new(hex.EncodeToString(netfile.SignSeat(s.Rules.ChainID(), api.MemberOf(doc, s.File.Chain.Lane), s.VoteKey)))
+	if err := s.VoteKey.Describe(doc, s.File); err != nil {
+		doc.VaultKey = nil // one key in 2^128 has none
+	}
 }
 
 // Decide implements [why.Validator].

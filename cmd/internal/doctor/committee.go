@@ -22,7 +22,7 @@ func (e *examination) measureMembers(file *netfile.File, c *fastpay.Committee) [
 	slots := make(chan struct{}, maxDials)
 	for i, m := range members {
 		state := &out[i]
-		*state = health.Member{Name: m.Name, Weight: m.Weight, Self: own != nil && netfile.Key(own[32:]) == m.Key}
+		*state = health.Member{Name: m.Name, Weight: m.Weight, Self: own != nil && own.Public == m.Key}
 		if state.Self {
 			continue // this peer is stopped or unresponsive
 		}

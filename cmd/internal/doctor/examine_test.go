@@ -131,7 +131,7 @@ func (w *fixture) validator(name, chainURL string, sponsor *ecdsa.PrivateKey) *h
 	h.Config().Validator.Sponsor = account
 	key, err := h.VoteKey()
 	require.NoError(w.t, err)
-	w.seat(netfile.Key(key[32:]), name)
+	w.seat(key.Public, name)
 	w.member(len(w.members()) - 1).Sponsor = account
 	return h
 }

@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"errors"
+
 	"github.com/allegro-p2p/allegro/internal/home"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
@@ -52,7 +54,9 @@ func Keys(s KeyState, flag string) []Finding {
 	if s.Identity != nil {
 		out = append(out, bad(Red, check, "restore it from a backup, or create one with allegro key new --kind p2p"+flag, "%v", s.Identity))
 	}
-	if s.VoteKey != nil {
+	if errors.Is(s.VoteKey, home.ErrExported) {
+		out = append(out, bad(Red, check, "delete this home once the validator runs in the new one", "%v", s.VoteKey))
+	} else if s.VoteKey != nil {
 		out = append(out, bad(Red, check, "put it back if it was moved, but do not use a copy, which could vote twice; a new key can vote from the next committee on", "%v", s.VoteKey))
 	}
 	setting, _ := (&home.Config{Node: home.Node{Role: s.Role}}).AccountSetting()

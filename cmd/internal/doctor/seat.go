@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"crypto/ed25519"
 	"strings"
 	"time"
 
@@ -42,7 +41,7 @@ func measureSeat(h *home.Home, file *netfile.File, o Options) SeatState {
 	if err != nil || kerr != nil {
 		return s // the keys check reports missing keys
 	}
-	s.Known, s.Seat, s.PeerID, s.Key = true, true, identity.PeerID().String(), netfile.Key(key.Public().(ed25519.PublicKey))
+	s.Known, s.Seat, s.PeerID, s.Key = true, true, identity.PeerID().String(), key.Public
 	all := file.AllCommittees()
 	for i, c := range all {
 		end := c.End

@@ -127,7 +127,10 @@ func (b *Book) Save(ctx context.Context) {
 		b.unsaved = make(map[peer.ID][]string)
 		b.mu.Unlock()
 		for id, addrs := range unsaved {
-			logger.Infow("a peer has announced other addresses than the listed ones", "peer", id, "addrs", addrs, "err", b.cfg.OnMove(id, addrs))
+			logger.Infow("a peer has moved", "peer", id, "addrs", addrs)
+			if err := b.cfg.OnMove(id, addrs); err != nil {
+				logger.Warnw("the addresses of a peer were not stored", "peer", id, "err", err)
+			}
 		}
 	}
 }

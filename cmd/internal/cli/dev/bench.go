@@ -36,6 +36,7 @@ func BenchCommand() *cli.Command {
 			&cli.DurationFlag{Name: "for", Value: 10 * time.Second, Usage: "measure for `DURATION`"},
 			&cli.BoolFlag{Name: "tell", Value: defaults.Tell, Usage: "deliver notifications of certified payments to the payees"},
 			vaultFlag(),
+			&cli.BoolFlag{Name: "signers", Usage: "give each validator a signer, which it reaches over TLS on loopback"},
 			&cli.BoolFlag{Name: "processes", Usage: "run each validator and the chain in a separate process"},
 			&cli.IntFlag{Name: "wallets", Usage: "connect `N` extra wallets to validator processes, and measure their cost and notification latency"},
 			&cli.StringFlag{Name: "flood", Usage: "measure 50 payments per second, or --rate, beside abuse of `KIND`: " + strings.Join(bench.FloodKinds(), ", ")},
@@ -136,7 +137,7 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	cfg := bench.DefaultConfig()
 	cfg.Validators, cfg.Clients, cfg.Accounts = cmd.Int("validators"), cmd.Int("clients"), cmd.Int("accounts")
 	cfg.RoundTrip, cfg.Tell, cfg.Dir, cfg.Version = cmd.Duration("rtt"), cmd.Bool("tell"), cmd.String("dir"), cli.BuildVersion()
-	cfg.Vault = cmd.Bool("vault")
+	cfg.Vault, cfg.Signers = cmd.Bool("vault"), cmd.Bool("signers")
 	load := bench.Load{InFlight: cmd.Int("in-flight"), Depth: cmd.Int("chain-depth"), For: cmd.Duration("for")}
 	if rate := cmd.String("rate"); rate != rateMax {
 		if cmd.IsSet("in-flight") {

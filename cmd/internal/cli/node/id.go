@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/hex"
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/cmd/internal/cli"
@@ -27,10 +28,37 @@ func showID(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) er
 		return err
 	}
 	if asJSON {
+		if err := addSeatProof(ctx, h, self); err != nil {
+			cli.Note(cmd, "this output cannot be used to join a committee: %v", err)
+		}
 		return cli.WriteJSON(cmd.Root().Writer, self)
 	}
 	printSelf(cmd, self)
 	return nil
+}
+
+// addSeatProof completes the identity of a validator whose vote key a signer holds.
+func addSeatProof(ctx context.Context, h *home.Home, self *api.Self) error {
+	if self.Signer == "" {
+		return nil
+	}
+	client, vaultKey, err := cli.DialSigner(ctx, h, self.Signer)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if self.VaultKey = vaultKey; self.NetworkDigest == nil || self.Account == nil {
+		return nil
+	}
+	network, err := h.Network()
+	if err != nil {
+		return err
+	}
+	proof, err := client.SignSeat(ctx, network.Chain.ID, api.MemberOf(self, network.Chain.Lane))
+	if err == nil {
+		self.SeatProof = new(hex.EncodeToString(proof))
+	}
+	return err
 }
 
 // selfOf returns a peer's identity from its API if it is running, and otherwise from its home.
@@ -61,6 +89,9 @@ func printSelf(cmd *cli.Command, self *api.Self) {
 	}
 	if self.ValidatorKey != nil {
 		fmt.Fprintf(w, "  vote key  %s\n", self.ValidatorKey)
+	}
+	if self.Signer != "" {
+		fmt.Fprintf(w, "  signer    %s\n", self.Signer)
 	}
 	if self.VaultKey != nil {
 		fmt.Fprintf(w, "  vault key %s\n", self.VaultKey)

@@ -43,7 +43,9 @@ func roleCommand(role p2p.Role, usage, does string) *cli.Command {
 }
 
 func ValidatorCommand() *cli.Command {
-	return roleCommand(p2p.RoleValidator, "vote on payments and settle them", "run a validator")
+	cmd := roleCommand(p2p.RoleValidator, "vote on payments and settle them", "run a validator")
+	cmd.Commands = append(cmd.Commands, exportCommand(), importCommand())
+	return cmd
 }
 
 func ClientCommand() *cli.Command {
