@@ -74,7 +74,7 @@ func (n *Node) isClone(ctx context.Context, id PeerID, features []string) bool {
 		return false
 	}
 	for _, conn := range conns {
-		if resp := n.probe(ctx, conn); resp != nil && runOf(resp.Features) == first.run {
+		if n.probe(ctx, conn) {
 			n.reportClone(Clone{Key: first.member, Text: fmt.Sprintf("%s runs twice with the same peer id; the first process is at %s", n.label(id), conn.RemoteMultiaddr())})
 			return true
 		}

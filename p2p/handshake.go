@@ -195,20 +195,17 @@ func (n *Node) accept(ctx context.Context, conn network.Conn, resp *helloRespons
 	}
 }
 
-// probe closes a connection if it no longer responds. It returns the response, or nil.
-func (n *Node) probe(ctx context.Context, conn network.Conn) *helloResponse {
+// probe closes a connection if it no longer responds. It reports whether the peer is certainly running.
+func (n *Node) probe(ctx context.Context, conn network.Conn) bool {
 	req := &helloRequest{
 		Version: n.cfg.Version, Role: n.cfg.Role, Parts: n.parts, CommitteeID: n.committee(),
 	}
-	data, err := wire.Hello.CallConn(ctx, conn, probeTimeout, req.encode())
+	_, err := wire.Hello.CallConn(ctx, conn, probeTimeout, req.encode())
 	if errors.Is(err, context.DeadlineExceeded) {
 		n.log.Debugw("closing dead connection of a peer that has a new one", "peer", conn.RemotePeer())
 		_ = conn.CloseWithError(network.ConnSupplanted)
 	}
-	if resp, err := decodeHelloResponse(data); err == nil {
-		return resp
-	}
-	return nil
+	return err == nil || errors.Is(err, ErrRateLimited)
 }
 
 // resetIfUnsubscribed waits, and then disconnects a peer that gossip does not reach. Pubsub forgets a peer's

@@ -4,11 +4,13 @@ package testnet_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
@@ -180,6 +182,26 @@ func TestPartitionHeals(t *testing.T) {
 		}
 		v.requireBalances(t, ctx, carol, map[string]uint64{"alice": 5 * testnet.Dollar, "bob": 6 * testnet.Dollar, "carol": 14 * testnet.Dollar})
 		v.requireSound(t)
+	})
+}
+
+// Only the payer holds the QC, because the validators could not reach each other when they voted.
+func TestValidatorsRepairVotesThatGossipHasLost(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 12, func(c *testnet.Config) { c.Aggregators = 0 })
+		defer v.close(t)
+		alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
+		v.net.Partition([]string{"dave"}, []string{"edgar"})
+		for _, name := range []string{"dave", "edgar"} {
+			_, err := v.Peer(name).Node.Await(ctx, v.Committee().ID(), func(r p2p.Readiness) bool { return !r.QuorumReachable() })
+			require.NoError(t, err)
+		}
+		id := payCents(t, ctx, alice, bob, 100)
+		require.NoError(t, errors.Join(alice.Stop(), bob.Stop()))
+		require.Equal(t, fastpay.StageAccepted, stage(dave, id))
+		v.net.Heal()
+		waitBoard(t, ctx, dave, "settlement", func(b *fastpay.Board) bool { return b.Stage(id) == fastpay.StageFinalized })
 	})
 }
 

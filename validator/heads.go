@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 )
 
 // headInterval is the longest time between two Heads (section 1, Head).
@@ -26,11 +27,15 @@ func (v *Validator) publishHeads(ctx context.Context) error {
 			at = v.cfg.Now()
 		case <-ticker.C:
 		}
-		if at.IsZero() {
-			continue // no view yet
-		}
 		now := view
-		now.Time += uint64(max(v.cfg.Now().Sub(at), 0) / time.Second)
+		switch {
+		case !at.IsZero():
+			now.Time += uint64(max(v.cfg.Now().Sub(at), 0) / time.Second)
+		case slices.Contains(v.shortages(), p2p.LackVotes):
+			now.Time = uint64(v.cfg.Now().Unix()) // the node has never answered, and a Head without blocks reports that
+		default:
+			continue
+		}
 		if err := v.publishHead(ctx, now); err != nil && ctx.Err() == nil {
 			logger.Warnw("publishing the chain head failed", "height", now.Height, "error", err)
 		}

@@ -1,7 +1,6 @@
 package validator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +22,9 @@ var errRecovering = errors.New("recovering: waiting for a quorum of validators")
 // ErrTwin means that another peer votes with this validator's key. Two signers with one key can equivocate, which the
 // network proves and punishes.
 var ErrTwin = errors.New("another peer votes with this validator's key: stop it, or give this validator a different key")
+
+// ErrCloned is the case of [ErrTwin] in which this process runs a copy of the other peer's home. It must not be restarted.
+var ErrCloned = fmt.Errorf("this home is a copy: %w", ErrTwin)
 
 // chainRetry is the pause before a failed request to the node is repeated.
 const chainRetry = time.Second
@@ -133,6 +135,10 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 	ticker := time.NewTicker(recoveryRetry)
 	defer ticker.Stop()
 	for weightOf(s.committee, responded) < s.committee.Quorum() {
+		changed := v.node.Changed()
+		if err := v.checkCloneReports(s.committee); err != nil {
+			return err
+		}
 		for _, peer := range replica.Greeted(v.node) {
 			index, ok := s.committee.Index(peer.Member)
 			if !ok || responded[index] || asked[index] {
@@ -157,12 +163,12 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 			case <-ctx.Done():
 			}
 			delete(asked, a.member)
-		case <-v.peerJoined:
+		case <-changed:
 		case <-ticker.C:
 		case <-ctx.Done():
 		}
-		if err := cmp.Or(ctx.Err(), v.checkCloneReports(s.committee)); err != nil {
-			return err
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
 	}
 	if err := v.awaitRegistration(ctx, s.committee); err != nil {
@@ -182,14 +188,14 @@ func (v *Validator) runRecovery(ctx context.Context, s seat) error {
 	return nil
 }
 
-// checkCloneReports returns [ErrTwin] if validators that cannot all be dishonest are connected to an earlier process with
+// checkCloneReports returns [ErrCloned] if validators that cannot all be dishonest are connected to an earlier process with
 // this one's peer id.
 func (v *Validator) checkCloneReports(c *fastpay.Committee) error {
 	reporters := make(map[int]bool)
 	for _, report := range v.node.Clones() {
 		if i, member := c.Index(report.Key); member && report.Self {
 			if reporters[i] = true; 3*weightOf(c, reporters) >= c.Total() {
-				return fmt.Errorf("%w (%s)", ErrTwin, report.Text)
+				return fmt.Errorf("%w (%s)", ErrCloned, report.Text)
 			}
 		}
 	}

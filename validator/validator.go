@@ -48,7 +48,6 @@ type Validator struct {
 	genesis common.Hash
 	floor   *guardRecord // the earlier run's pinned block, until the node has reached it; owned by followChain
 
-	peerJoined wake.Signal
 	chainKnown chan struct{} // closed once the node is known to follow the right chain
 	gates      *gates
 
@@ -86,7 +85,6 @@ func New(cfg Config) (*Validator, error) {
 		created:    cfg.Now(),
 		durable:    make(chan ballot, 4),
 		evidence:   evidenceQueues{make(chan *fastpay.Evidence, maxEvidence), make(chan *fastpay.Evidence, maxEvidence)},
-		peerJoined: wake.NewSignal(),
 		chainKnown: make(chan struct{}),
 		gates:      newGates(),
 	}
@@ -139,7 +137,6 @@ func New(cfg Config) (*Validator, error) {
 		signed: make(chan signedBatch, maxUnpublished), now: cfg.Now,
 		sign: v.signBatch, failed: v.halt.set, gossip: v.node.PublishBatch,
 	}
-	v.node.OnPeer(func(p2p.PeerEvent) { v.peerJoined.Notify() })
 	v.registerHealth()
 	return v, nil
 }

@@ -243,9 +243,23 @@ func TestClonedHomeIsNamed(t *testing.T) {
 	cmd := exec.CommandContext(l.ctx, "allegro", "validator", "run", "--home", clone, "--listen", "/ip4/127.0.0.1/tcp/0", "--metrics", "127.0.0.1:0")
 	cmd.Env = append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir()) // as on another machine, the vote key's lock is free
 	out, err := cmd.CombinedOutput()
-	require.ErrorContains(t, err, "exit status 1", "%s", out)
+	require.ErrorContains(t, err, "exit status 2", "%s", out)
 	require.Contains(t, string(out), "dave reports that this validator runs twice")
 	require.NotContains(t, string(out), "signing is enabled")
 	l.until("dave", "problem +edgar runs twice", "id")
 	l.pay("alice", "bob", "1", "finalized")
+}
+
+func TestWalletsLearnOfAValidatorWhoseNodeNeverAnswers(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 2, nil)
+	l.up()
+	node := httptest.NewServer(http.NotFoundHandler())
+	defer node.Close()
+	require.NoError(t, l.Stop(l.ctx, "edgar"))
+	l.command(0, "edgar", "config", "set", "chain.rpc", node.URL)
+	l.start("edgar")
+	l.until("edgar", "problem +this validator does not sign: ", "id")
+	l.until("alice", "edgar .weight 1. .*not vot", "id")
+	require.NotContains(t, strings.Join(l.selfOf("alice").Running.Problems, " "), "fork")
 }

@@ -16,7 +16,7 @@ import (
 func TestNoPrefixCollides(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "storekey.go", nil, 0)
 	require.NoError(t, err)
-	groupOf := regexp.MustCompile(`^(Peer|Validator|Client|Aggregator)`).FindString
+	groupOf := regexp.MustCompile(`^(Peer|Validator|Client|Aggregator|Signer)`).FindString
 	prefixes := make(map[string]string)
 	for node := range ast.Preorder(file) {
 		if spec, ok := node.(*ast.ValueSpec); ok {

@@ -1,6 +1,7 @@
 package netfile_test
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -18,6 +19,9 @@ func TestRecoveryCountsOnlyInAFileThatListsIt(t *testing.T) {
 	require.NoError(t, err)
 	data, err := recovered.Encode()
 	require.NoError(t, err)
+	shared, err := os.ReadFile("testdata/recovered.toml") // the TypeScript verifier reads it too
+	require.NoError(t, err)
+	require.Equal(t, string(shared), "# "+recovered.Digest().Hex()+"\n"+string(data))
 	recovered, err = netfile.Parse(data)
 	require.NoError(t, err)
 	require.Equal(t, uint64(now.Unix())+old.Limits.MaxLifeSeconds, recovered.AllCommittees()[len(old.Committees)].Start)

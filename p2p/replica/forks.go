@@ -43,7 +43,7 @@ func (f *forks) add(b fastpay.Block) bool {
 // differing returns the local finalized block that a view contradicts.
 func (f *forks) differing(v fastpay.HeadView) (finalBlock, bool) {
 	for _, own := range f.finals {
-		if own.number == v.FinalizedHeight && own.hash != v.FinalizedHash {
+		if own.number == v.FinalizedHeight && own.hash != v.FinalizedHash && v.FinalizedHash != (common.Hash{}) {
 			return own, true
 		}
 	}

@@ -73,6 +73,29 @@ func absentPayee(w *world, e event, d dice) {
 	})
 }
 
+// absentPayerKind occurs in a third of the seeds with evictions, where the validators forget its payment.
+var absentPayerKind = kind{name: "absent payer with a stuck node", run: absentPayer}
+
+func (p *plan) addAbsentPayer() {
+	if d := newDice(p.seed, 4); p.evicts() && p.seed%3 == 2 && len(p.events) > 0 {
+		at, length := between(d, 0, p.length).Truncate(time.Millisecond), p.blocks(between[uint64](d, 2, 10))
+		p.events = append(p.events, event{number: len(p.events), kind: &absentPayerKind, target: p.wallets[0].name, at: at, length: length})
+	}
+}
+
+// absentPayer cuts a wallet's power before the votes for its payment arrive. It returns before its node does.
+func absentPayer(w *world, e event, _ dice) {
+	h := w.host(e.target)
+	w.operate(h, func() {
+		w.users.Go(func() { w.breakNode(h, stuck, 0, e.length+5*time.Second) })
+		w.payAtOnce(h)
+		w.sleep(w.roundTrip * 3 / 4)
+		w.powerOff(h)
+		w.sleep(e.length)
+		w.powerOn(h)
+	})
+}
+
 // crashAllValidators leaves the payees alone with the payments that they have accepted, or with a single validator.
 func crashAllValidators(w *world, e event, d dice) {
 	w.awaitAcceptance(&w.payments.accepted, w.host(w.wallets[e.number%len(w.wallets)].name))

@@ -269,7 +269,7 @@ func (w *world) readTransaction(logs []types.Log) {
 			w.chain.debit(holding{l.Address, address(1)}, data(0))
 			w.chain.balances[holding{l.Address, address(2)}] += data(0)
 		case topicMemo:
-			if h := w.hosts[w.names[address(1)]]; h != nil && h.account != nil {
+			if h := w.hosts[strings.TrimSuffix(w.names[address(1)], "-approver")]; h != nil && h.account != nil {
 				if data(0) > 0 {
 					w.chain.approvals[approver{address(2), address(1)}], w.chain.elects = l.Topics[3], true
 				}

@@ -145,6 +145,7 @@ func newPlan(seed uint64) plan {
 	p.addEvents(d)
 	p.addAbuse()
 	p.addOperation()
+	p.addAbsentPayer()
 	if p.board = fastpay.DefaultBoardLimits(); p.evicts() {
 		p.board.Settled = pick(d, 0, 2, 8)
 	}

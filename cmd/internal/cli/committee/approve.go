@@ -24,7 +24,7 @@ func approveCommand() *cli.Command {
 		Description: "Review the proposal first with allegro committee show. This home's running validator sends a minimal transfer\n" +
 			"from its sponsor account, with the proposal's hash as the memo, so the chain decides which proposal is chosen.\n" +
 			"Only your last approval counts: you can change it until a committee has been chosen.\n\n" +
-			"To approve with an offline key, use --request, then allegro committee sign, then --signed.",
+			"To approve with an offline key, write a file with --request, sign it offline, and send it with --signed.",
 		Flags: cli.HomeFlags(
 			&cli.StringFlag{Name: "request", Usage: "approve nothing, but write a new `FILE` for allegro committee sign"},
 			&cli.StringFlag{Name: "signed", Usage: "send the approval in `FILE`, which allegro committee sign has written"},

@@ -16,6 +16,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/memory"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/document"
+	"github.com/allegro-p2p/allegro/validator"
 )
 
 // roleCommand returns the command group of a role, with its subcommand run.
@@ -160,6 +161,9 @@ func runOnce(ctx context.Context, cmd *cli.Command, h *home.Home, asJSON bool) e
 	err = d.Run(ctx)
 	stop()
 	<-announced
+	if errors.Is(err, validator.ErrCloned) {
+		return cli.Usage(err) // systemd does not restart it
+	}
 	if err != nil {
 		return cli.Fail(cli.ExitInternal, "%w", err)
 	}
