@@ -123,7 +123,7 @@ func (f *File) NextCommittee(start time.Time, length time.Duration, now time.Tim
 	var err error
 	switch {
 	case len(f.Successions) > 0:
-		err = errors.New("this network's validators choose their successors: use allegro committee propose or, if they have lost their quorum, allegro committee recover")
+		err = errors.New("this network has changed its committee: let its running validators choose the next (allegro committee propose) or, if they have lost their quorum, see allegro committee recover")
 	case last.End > latest:
 		err = fmt.Errorf("epoch %d does not end until %s, and the next epoch cannot start earlier: replace the committee with "+
 			"allegro committee propose, or create a new network; for a testnet, run allegro testnet reset", last.Epoch, epochTime(last.End))

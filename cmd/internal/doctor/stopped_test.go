@@ -110,6 +110,11 @@ func stoppedCauses() []cause {
 		}},
 
 		{"keys", red, "vote key", nil, remove((*home.Home).VoteKeyPath)},
+		{"keys", red, "has been exported", nil, func(w *fixture) {
+			ticket, err := home.PrepareImport(w.t.TempDir())
+			require.NoError(w.t, err)
+			require.NoError(w.t, w.home.Export(ticket, filepath.Join(w.t.TempDir(), "export")))
+		}},
 		{"keys", red, "transport key", nil, remove((*home.Home).IdentityPath)},
 		{"keys", red, "wrong password", nil, func(w *fixture) {
 			require.NoError(w.t, os.WriteFile(w.home.PasswordPath(), []byte("wrong\n"), 0o600))

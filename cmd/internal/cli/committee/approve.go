@@ -141,7 +141,10 @@ func readApproval(cmd *cli.Command, path string) (*api.Approval, error) {
 		return nil, cli.Usagef("%s %w", label, err)
 	}
 	a := new(api.Approval)
-	if json.Unmarshal(data, a) != nil || a.Schema != api.ApprovalSchema {
+	if err := json.Unmarshal(data, a); err != nil {
+		return nil, cli.Usagef("%s is not the JSON of an approval: %w", label, err)
+	}
+	if a.Schema != api.ApprovalSchema {
 		return nil, cli.Usagef("%s is not a file with schema %s", label, api.ApprovalSchema)
 	}
 	return a, nil
