@@ -32,7 +32,9 @@ type Client struct {
 	key       [32]byte
 	host      string
 	transport *http.Transport
-	forOthers *semaphore.Weighted // limits the requests that other peers cause, so that votes find a connection
+	// Other peers cause these requests. Each kind has its own share of the connections, so that strangers' hellos delay
+	// neither votes nor settlement.
+	hellos, settlements *semaphore.Weighted
 }
 
 var _ interface {
@@ -67,7 +69,7 @@ func NewClient(address string, identity p2p.Identity) (*Client, error) {
 			return dialer.DialContext(ctx, network, addr)
 		},
 	}
-	return &Client{[32]byte(key), host, transport, semaphore.NewWeighted(maxConnections / 2)}, nil
+	return &Client{[32]byte(key), host, transport, semaphore.NewWeighted(maxConnections / 4), semaphore.NewWeighted(maxConnections / 4)}, nil
 }
 
 // Close closes the connections that no request uses.
@@ -106,11 +108,11 @@ func (c *Client) sign(ctx context.Context, path string, request any) ([]byte, er
 	return c.call(ctx, path, request, ed25519.SignatureSize) // a vault's signatures have the same size
 }
 
-func (c *Client) signForOthers(ctx context.Context, path string, request any) ([]byte, error) {
-	if err := c.forOthers.Acquire(ctx, 1); err != nil {
+func (c *Client) signWithin(ctx context.Context, share *semaphore.Weighted, path string, request any) ([]byte, error) {
+	if err := share.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer c.forOthers.Release(1)
+	defer share.Release(1)
 	return c.sign(ctx, path, request)
 }
 
@@ -145,7 +147,7 @@ func (c *Client) SignSettlement(ctx context.Context, committee *fastpay.Committe
 	for _, qc := range batch.QCs {
 		request.QCs = append(request.QCs, qc.Encode())
 	}
-	data, err := c.signForOthers(ctx, pathSettlement, request)
+	data, err := c.signWithin(ctx, c.settlements, pathSettlement, request)
 	copy(signature[:], data)
 	return signature, err
 }
@@ -157,7 +159,7 @@ func (c *Client) SignHead(ctx context.Context, committee *fastpay.Committee, _ i
 
 // SignHello implements [validator.Signer].
 func (c *Client) SignHello(ctx context.Context, committee common.Hash, requester, responder []byte, nonce [32]byte) ([]byte, error) {
-	return c.signForOthers(ctx, pathHello, helloRequest{committee, requester, responder, nonce})
+	return c.signWithin(ctx, c.hellos, pathHello, helloRequest{committee, requester, responder, nonce})
 }
 
 // SignSuccession implements [validator.SuccessionSigner].
