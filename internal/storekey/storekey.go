@@ -21,6 +21,7 @@ const (
 	PeerPaid1        = 'j' // tx id → own payment of store format 1
 
 	PeerAddresses   = "Oa" // peer id → addresses of a validator that has moved
+	PeerNetwork     = "Of" // parts and validators of the last network file without an unchecked recovery
 	PeerRecovery    = "Or" // proposal hash of a recovery → 1 once it has been checked
 	PeerNoteKeys    = "Ok" // ring of note keys, at validators and aggregators
 	PeerSealedNotes = "On" // ring of sealed notes, at validators and aggregators

@@ -158,7 +158,7 @@ func (p *Peer) setDefaults() {
 func (p *Peer) configureNode() (err error) {
 	p.Node.NetworkDigest, p.Node.NetworkParts = p.File.Digest(), p.File.Parts()
 	p.Node.Committee = p.Rules.CommitteeAt(uint64(p.Now().Unix())).ID()
-	p.Node.Members, p.Node.Successions = Members(p.File), p.Successions
+	p.Node.Members, p.Node.Successions = p.members(), p.Successions
 	p.Node.Moved, err = p.loadMoved()
 	p.Node.OnMove = p.saveMove
 	return err

@@ -1,7 +1,9 @@
 package peer
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,6 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // ErrLiveCommittee means that a recovery in the network file replaces a committee that still has a quorum.
@@ -27,6 +30,13 @@ const (
 type recoveryCheck struct {
 	unchecked []*fastpay.Proposal // the recoveries that were added to the file of an existing store
 	passed    chan struct{}       // closed once the peer may follow the chain
+	previous  knownNetwork        // empty unless a recovery is unchecked
+}
+
+// knownNetwork holds the contents of a network file that decide whether its validators can be reached.
+type knownNetwork struct {
+	Parts   map[string]common.Hash `json:"parts"`
+	Members []p2p.Member           `json:"members"`
 }
 
 // await waits until the peer may follow the chain.
@@ -66,8 +76,55 @@ func (p *Peer) openRecoveries() error {
 	}
 	if len(p.recovery.unchecked) == 0 {
 		close(p.recovery.passed)
+		return p.saveNetwork()
+	}
+	return p.loadPreviousNetwork()
+}
+
+// saveNetwork stores the current network, so that a later file cannot hide its validators.
+func (p *Peer) saveNetwork() error {
+	current, err := json.Marshal(knownNetwork{p.File.Parts(), Members(p.File)})
+	if err != nil {
+		return err
+	}
+	if stored, err := p.Store.Get([]byte(storekey.PeerNetwork)); err != nil || bytes.Equal(stored, current) {
+		return err
+	}
+	return p.Store.Put(map[string][]byte{storekey.PeerNetwork: current}, true)
+}
+
+// loadPreviousNetwork reads the record of saveNetwork. It fails if the new file changes a part, because the replaced
+// validators would then refuse this peer and seem to be gone.
+func (p *Peer) loadPreviousNetwork() error {
+	stored, err := p.Store.Get([]byte(storekey.PeerNetwork))
+	if err != nil {
+		return err
+	}
+	if stored == nil {
+		return errors.New("the network file has a recovery that cannot be checked: start this version once with the previous file")
+	}
+	if err := json.Unmarshal(stored, &p.recovery.previous); err != nil {
+		return fmt.Errorf("reading the previous network from the store: %w", err)
+	}
+	parts := p.File.Parts()
+	for name, digest := range p.recovery.previous.Parts {
+		if parts[name] != digest {
+			return fmt.Errorf("the network file has a recovery and also changes the part %q, so it cannot be checked: restore the previous file", name)
+		}
 	}
 	return nil
+}
+
+// members returns the validators to dial. A replaced committee is also dialed at the addresses from its own proposal and
+// from the previous file, because the author of a recovery chooses all others.
+func (p *Peer) members() []p2p.Member {
+	members := slices.Clone(p.recovery.previous.Members)
+	for _, recovery := range p.recovery.unchecked {
+		for _, m := range p.File.MembersOf(recovery.Predecessor()) {
+			members = append(members, p2p.Member{Key: m.Key[:], Name: m.Name, Addrs: m.Addresses})
+		}
+	}
+	return append(members, Members(p.File)...)
 }
 
 func (p *Peer) markChecked(recovery *fastpay.Proposal) error {

@@ -120,7 +120,7 @@ func (p *Peer) joinNewest(r Role) error {
 		return err
 	}
 	r.Replica().Wake()
-	return r.Node().SetMembers(Members(p.File))
+	return r.Node().SetMembers(p.members())
 }
 
 // pollInterval returns the time until the next poll. It is short during a committee change. Otherwise it ensures that a
