@@ -46,6 +46,7 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 	committee := v.cfg.Rules.CommitteeAt(view.Time)
 	seat := v.engine.seats.of(committee.ID())
 	if seat == nil {
+		v.signerErr.Store(nil)
 		return nil // not a member in this epoch
 	}
 	signature, err := v.cfg.Signer.SignHead(ctx, committee, seat.index, view)

@@ -56,3 +56,16 @@ func (e *examination) tryMember(addresses []string) (reached bool, problem strin
 	}
 	return false, problem
 }
+
+// examineSoleValidator tests the listed addresses of a committee's only validator. If it has moved, no other validator
+// can pass on its new addresses.
+func (e *examination) examineSoleValidator(members []netfile.Member) {
+	own, _ := e.home.VoteKey() // only validators have one
+	if own == nil || len(members) != 1 || members[0].Key != own.Public {
+		return
+	}
+	if reached, problem := e.tryMember(members[0].Addresses); !reached {
+		e.add(bad(Yellow, "listen", "if it has moved, correct its address in every peer's network.toml, or add the new one to their p2p.peers",
+			"the only validator cannot be reached at its listed addresses: %s", problem))
+	}
+}

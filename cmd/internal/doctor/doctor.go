@@ -108,6 +108,8 @@ func Examine(ctx context.Context, h *home.Home, o Options) []Finding {
 	e.add(FeeToken(e.measureFeeToken(file, rules), o.Flag)...)
 	if o.Running == nil {
 		e.examineStopped(file, rules)
+	} else {
+		e.examineSoleValidator(file.MembersOf(rules.CommitteeAt(e.unixNow()).ID()))
 	}
 	return e.findings
 }

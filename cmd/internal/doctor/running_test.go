@@ -157,6 +157,10 @@ func runningCauses() []cause {
 			w.home.Config().P2P.Announce = []string{"/ip4/127.0.0.1/tcp/1"}
 			w.opts.Running = w.dave().peer()
 		}},
+		{"listen", yellow, "the only validator cannot be reached", nil, func(w *fixture) {
+			w.file.Committees[0].Members = w.members()[:1]
+			w.opts.Running = w.dave().peer()
+		}},
 		{"listen", red, "cannot be reached from this machine", nil, func(w *fixture) {
 			p := w.dave()
 			w.opts.Running = p.peer()
