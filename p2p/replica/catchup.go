@@ -191,7 +191,9 @@ func (r *Replica) runRepair(ctx context.Context, network Network, validators boo
 		err := r.repair(ctx, network, peer)
 		if validators && r.cfg.VoteKey != nil {
 			var ids []fastpay.ID
-			r.Read(func(b *fastpay.Board) { ids = waiting.next(b) })
+			var dropped int
+			r.Read(func(b *fastpay.Board) { ids, dropped = waiting.next(b) })
+			r.metrics.unrepaired.Add(float64(dropped))
 			err = errors.Join(err, r.fetchIDs(ctx, network, peer, kindRepair, ids))
 		}
 		if err != nil && ctx.Err() == nil {

@@ -5,38 +5,57 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxUnproved limits the payments that wait for a repair of their votes. Later changes are examined when there is room.
+// maxUnproved limits the payments that wait for a repair of their votes.
 const maxUnproved = 16 * p2p.MaxSyncItems
 
 // unproved tracks the open payments for which a validator has voted but holds no QC. Their payers may hold one while
 // gossip has lost the votes between the validators. Digests do not show that, because they do not cover single votes.
 type unproved struct {
 	cursor uint64
-	queue  []fastpay.ID
+	queue  []unprovedPayment // by ascending rank
 }
 
-// next returns up to one request's worth of the payments that were already waiting at the previous call, in rotation.
-func (u *unproved) next(b *fastpay.Board) []fastpay.ID {
+type unprovedPayment struct {
+	tx       *fastpay.Tx
+	requests int
+	// rank adds the payments of the same lane that are ahead in the queue to requests. A payer therefore cannot keep the
+	// front of the queue, with one lane or with many.
+	rank int
+}
+
+// next returns up to one request's worth of the payments that were already waiting at the previous call, and the number
+// of payments that a full queue has dropped.
+func (u *unproved) next(b *fastpay.Board) (due []fastpay.ID, dropped int) {
 	waits := func(i fastpay.Item) bool {
 		return i.Promised() && !i.Proved() && !i.Final() && i.Stage() == fastpay.StageAccepted
 	}
 	queued := make(map[fastpay.ID]bool)
-	u.queue = slices.DeleteFunc(u.queue, func(id fastpay.ID) bool {
-		item, held := b.Item(id)
-		queued[id] = true
+	u.queue = slices.DeleteFunc(u.queue, func(p unprovedPayment) bool {
+		item, held := b.Item(p.tx.ID())
+		queued[p.tx.ID()] = true
 		return !held || !waits(item)
 	})
-	due := u.queue[:min(len(u.queue), p2p.MaxSyncItems)]
-	u.queue = slices.Concat(u.queue[len(due):], due)
+	for i := range min(len(u.queue), p2p.MaxSyncItems) {
+		u.queue[i].requests++
+		due = append(due, u.queue[i].tx.ID())
+	}
 	b.Changes(u.cursor, func(i fastpay.Item) {
-		if waits(i) && !queued[i.ID()] && len(u.queue) < maxUnproved {
-			u.queue = append(u.queue, i.ID())
+		if waits(i) && !queued[i.ID()] {
+			u.queue = append(u.queue, unprovedPayment{tx: i.Tx()})
 		}
 	})
-	if len(u.queue) < maxUnproved {
-		u.cursor = b.Version()
+	u.cursor = b.Version()
+
+	ahead := make(map[common.Hash]int)
+	for i, p := range u.queue {
+		u.queue[i].rank = p.requests + ahead[p.tx.LaneID()]
+		ahead[p.tx.LaneID()]++
 	}
-	return due
+	slices.SortStableFunc(u.queue, func(x, y unprovedPayment) int { return x.rank - y.rank })
+	dropped = max(len(u.queue)-maxUnproved, 0)
+	u.queue = slices.Delete(u.queue, len(u.queue)-dropped, len(u.queue))
+	return due, dropped
 }

@@ -107,6 +107,8 @@ func (f *flooder) idle(ctx context.Context) (err error) {
 	if f.Dial == nil {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, maxStep) // a lost SYN would pause the flood for a second
+	defer cancel()
 	for range 4 {
 		for _, v := range f.Validators {
 			if conn, refused := f.Dial(ctx, v); refused == nil {
