@@ -10,12 +10,16 @@ import (
 )
 
 // NewInProcess returns a client of a node in the same process, such as the embedded chain. handler serves the HTTP
-// requests without a socket, and client carries the subscription to new heads. Close closes client. Backups are not
-// supported. On a busy chain it uses less CPU than a client from [New].
+// requests without a socket, and client carries the subscription to new heads. Close closes client. Requests for
+// backups go to handler too. On a busy chain it uses less CPU than a client from [New].
 func NewInProcess(handler http.Handler, client *rpc.Client, opts Options) *Chain {
-	n := connectedNode(client)
-	n.calls = newHTTPTransport("http://"+inProcess, handlerTransport{handler})
-	return newChain([]*node{n}, opts)
+	var all []*node
+	for _, url := range append([]string{"http://" + inProcess}, opts.Backups...) {
+		n := connectedNode(client)
+		n.calls = newHTTPTransport(url, handlerTransport{handler})
+		all = append(all, n)
+	}
+	return newChain(all, opts)
 }
 
 // inProcess is the host name in the URL of a node without a socket.

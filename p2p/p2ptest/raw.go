@@ -89,11 +89,7 @@ func newRaw(name string, digest, committee common.Hash, transports []libp2p.Opti
 	if err != nil {
 		return nil, fmt.Errorf("raw peer: %w", err)
 	}
-	raw.host.SetStreamHandler("/allegro/hello/2", func(s network.Stream) {
-		_, _ = io.Copy(io.Discard, s)
-		_, _ = s.Write(frame(hello))
-		_ = s.Close()
-	})
+	raw.AnswerWith("/allegro/hello/2", func(p2p.PeerID, []byte) []byte { return hello })
 	ctx, stop := context.WithCancel(context.Background())
 	raw.stop = stop
 	raw.pubsub, err = pubsub.NewGossipSub(ctx, raw.host,
@@ -158,6 +154,16 @@ func (r *Raw) PublishValue(ctx context.Context, topic string, value []byte) erro
 // Answer makes the peer respond to every stream of a protocol with payload as one frame.
 func (r *Raw) Answer(id string, payload []byte) {
 	r.host.SetStreamHandler(protocol.ID(id), func(s network.Stream) { _, _ = s.Write(frame(payload)) })
+}
+
+// AnswerWith makes the peer respond to each request of a protocol with the payload that answer returns.
+func (r *Raw) AnswerWith(id string, answer func(from p2p.PeerID, request []byte) []byte) {
+	r.host.SetStreamHandler(protocol.ID(id), func(s network.Stream) {
+		defer s.Close()
+		if request, err := io.ReadAll(s); err == nil && len(request) >= 4 {
+			_, _ = s.Write(frame(answer(s.Conn().RemotePeer(), request[4:]))) // the requester may have left
+		}
+	})
 }
 
 // Request sends payload as one frame to a connected peer, and returns the payload of the response.

@@ -33,6 +33,12 @@ var wallets = []mutant{
 // stages are the mutants of section 6.
 var stages = []mutant{
 	behavior("own-used-slot", "6: NONCE_SEQ_TOO_LOW does not reject the payer's own payment", boardChain.never("refused", "rec.pinned")),
+	behavior("cause-unused", "6: a slot that is used after valid_before was unused", causes.never("evidenceOf", "u.block.Time >= tx.env.ValidBefore")),
+	behavior("cause-gas", "6: out_of_gas requires that all gas was used", causes.always("evidenceOf", "u.other.OutOfGas")),
+	behavior("cause-parent", "6: before_parent names a late parent", causes.before("lateParent", "return late, found", "found = true")),
+	behavior("cause-outflow", "6: outflow names a transaction outside the lane", causes.always("evidenceOf", "u.other.Outflow != common.Hash{}")),
+	behavior("cause-policy", "6: a refusal by the payee has its own cause", causes.never("evidenceOf", "refused != nil")),
+	behavior("cause-redirected", "6: a transfer with the payment's memo is redirected", causes.never("evidenceOf", "memo.Memo == tx.id")),
 	behavior("stage-finalized", "6: FINALIZED requires a final block",
 		boardChain.always("stageOf", "u.block.Number <= b.chain.finalized.Number")),
 	behavior("stage-expired", "6: EXPIRED requires an unused slot at a final block",

@@ -10,9 +10,9 @@ var (
 // objects are the mutants of section 1.
 var objects = []mutant{
 	behavior("quorum", "1: a quorum is more than two thirds of the weight",
-		file("fastpay/committee.go").replace("QuorumOf", "2*total/3 + 1", "(total+1)/2")),
+		committee.replace("QuorumOf", "2*total/3 + 1", "(total+1)/2")),
 	behavior("quorum-suffices", "1: payments are certified while less than a third of the weight is down",
-		file("fastpay/committee.go").replace("QuorumOf", "2*total/3 + 1", "total")),
+		committee.replace("QuorumOf", "2*total/3 + 1", "total")),
 	behavior("chain-id", "1: a payment is for the committee's chain",
 		envelope.never("check", "e.ChainID != c.ChainID()")),
 	behavior("recipient", "1: the recipient is not zero, a token or a virtual address",

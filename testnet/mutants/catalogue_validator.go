@@ -181,7 +181,7 @@ var fees = []mutant{
 	behavior("sponsor-policy", "4.9: a sponsor's receive policy blocks no lane",
 		fee.never("feePolicy", "errors.Is(refusal, tx76.ErrReceivePolicy)")),
 	behavior("successor-sponsors", "4.9: a successor's fees go to the sponsors of its seats",
-		file("fastpay/proposal.go").never("checkSuccessor", "paid[i] != seat.Sponsor")),
+		proposal.never("checkSuccessor", "paid[i] != seat.Sponsor")),
 	behavior("wallet-max-fee", "4.9: a wallet signs no fee above its maximum",
 		file("client/fee.go").first("checkFee", "return nil")),
 }
@@ -194,7 +194,30 @@ var operations = []mutant{
 	behavior("copied-home", "4.4: a validator exits if others are connected to an earlier process with its peer id",
 		file("p2p/clone.go").first("isClone", "return false")),
 	behavior("moved-validator", "3: a peer asks others for the addresses of an unreachable validator", file("p2p/dialer.go").first("search", "return nil")),
-	behavior("approver", "4.8: an approver replaces the sponsor", file("fastpay/proposal.go").first("Approver", "return common.Address{}")),
+	behavior("approver", "4.8: an approver replaces the sponsor", proposal.first("Approver", "return common.Address{}")),
 	behavior("live-committee", "4.8: a peer refuses a recovery while the committee has a quorum",
-		file("p2p/peer/recovery.go").never("checkRecoveries", "voting >= replaced.Quorum()")),
+		peerRecovery.never("checkRecoveries", "voting >= replaced.Quorum()")),
+	behavior("clone-threshold", "4.4: only a third of the weight can make a validator exit as a clone",
+		recovery.always("checkCloneReports", "3*weightOf(c, reporters) >= c.Total()")),
+	behavior("recovery-listed", "4.8: a succession without signatures must be in the network file",
+		fileSuccession.always("ParseSuccession", "slices.Contains(f.Recoveries, p.Hash())")),
+	behavior("recovery-wait", "4.8: a peer checks a recovery before it follows the chain", peerRecovery.first("await", "return nil")),
+	behavior("recovery-addresses", "4.8: a peer dials the addresses of its previous file", peerRecovery.first("members", "return Members(p.File)")),
+	behavior("recovery-parts", "4.8: a recovery changes no part of the file", peerRecovery.never("loadPreviousNetwork", "parts[name] != digest")),
+}
+
+// nodes are the mutants of the rules for a validator's chain nodes.
+var nodes = []mutant{
+	behavior("finality-violated", "4: a validator stops signing if a final block changes",
+		file("tempo/follower.go").never("follow", "errors.Is(err, ErrFinalityViolated)")),
+	behavior("other-genesis", "4.4: a validator exits if the node has another genesis",
+		recovery.skip("checkChain", `return fmt.Errorf("%w: genesis`), file("p2p/peer/chain.go").skip("check", `return fmt.Errorf("%w: genesis`)),
+	behavior("other-block", "4.4: a validator exits if the node has another hash for its last block",
+		recovery.skip("checkChain", "return otherBlock("), recovery.skip("reached", "return false, otherBlock(")),
+	behavior("backup-node", "4: a backup replaces a broken node", failover.first("switchLocked", "return")),
+	behavior("backup-return", "4: a validator returns to its own node", failover.first("prefer", "if next == 0 { return }")),
+	behavior("backup-chain", "4: a node of another chain is not used", failover.never("checkIdentity", "is != s.chain")),
+	behavior("pruned-position", "4: a position is not guessed if the node has pruned it",
+		file("tempo/outcomesearch.go").before("outcomesAt", "c.markPruned(slot)",
+			"for _, i := range indexes { outcomes[i], errs[i] = &tx76.Outcome{Sender: slot.Owner, NonceKey: slot.NonceKey, Nonce: slot.Nonce, Success: true}, nil }; continue")),
 }

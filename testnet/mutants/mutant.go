@@ -12,7 +12,7 @@ type mutant struct {
 }
 
 var catalogue = slices.Concat(objects, voting, funds, persistence, committees, fees, settlement, wallets, stages,
-	payees, vaults, contract, checksAtStart, subBlocks, limits, operations)
+	payees, vaults, contract, checksAtStart, subBlocks, limits, operations, nodes, formats, gossip, proposals)
 
 // decision returns a mutant of a pure decision, which both tools can catch.
 func decision(name, rule string, edits ...edit) mutant { return mutant{name, rule, edits, true} }

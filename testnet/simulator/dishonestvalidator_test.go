@@ -35,6 +35,7 @@ func dishonestValidator(w *world, e event, d dice) {
 		w.count("dishonest validators")
 		if t := w.newTraitor(h, d.fork()); t != nil {
 			w.tasks.Go(t.run)
+			w.tasks.Go(t.denounce)
 		}
 		if d.chance(50) {
 			w.collude(e.name("colluder"), d)
@@ -131,6 +132,26 @@ func (t *traitor) run() {
 		case <-w.ctx.Done():
 		}
 	}
+}
+
+// denounce reports each validator that starts as a clone, from another peer id, until the run ends.
+func (t *traitor) denounce() {
+	w, digest := t.world, t.world.network.File().Digest()
+	raw, err := p2ptest.NewRaw(w.links.Host(t.name+"-witness"), digest, t.committee.ID())
+	if !w.must(err) {
+		return
+	}
+	raw.AnswerWith(helloProtocol, w.helloAs(raw, digest, t.committee, t.signer, t.key, true, "clone"))
+	for w.ctx.Err() == nil {
+		select {
+		case h := <-w.started:
+			if raw.Connect(w.ctx, w.links.Host(h.name).Addr()) == nil {
+				w.count("false reports of a clone")
+			}
+		case <-w.ctx.Done():
+		}
+	}
+	w.must(raw.Close())
 }
 
 func (t *traitor) vote(p *payment) {

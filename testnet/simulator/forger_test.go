@@ -17,8 +17,8 @@ import (
 
 const checkValid = "peers hold only valid messages"
 
-// forger sends messages that can never be valid: malformed payments, QCs without a quorum's votes, and evidence against
-// honest peers.
+// forger sends messages that can never be valid: malformed payments, QCs without a quorum's votes, evidence against
+// honest peers, and objects with [flaws].
 func forger(w *world, e event, d dice) {
 	s := w.newStranger(e.name("forger"))
 	if s == nil {
@@ -37,6 +37,12 @@ func forger(w *world, e event, d dice) {
 			s.slander(d)
 		}
 	}
+	if w.hold(w.changing) { // after a committee change, there are two committees to confuse
+		<-w.changing
+	}
+	w.gossipFlaws(e.name("gossiper"), d)
+	w.proposeFlaws(d)
+	w.editFiles(d)
 }
 
 // checkProposals checks that a validator holds no invalid proposal, and records the others.

@@ -160,7 +160,7 @@ func (w *world) lastingProblems(h *host) (conditions []string) {
 			conditions = append(conditions, "sponsor", "settling", "quorum")
 		}
 	}
-	if slices.ContainsFunc(w.order, func(other *host) bool { return other.isCopy }) {
+	if slices.ContainsFunc(w.order, func(other *host) bool { return other.isCopy }) || w.has(kindCorrupted) && h.role == p2p.RoleValidator {
 		conditions = append(conditions, "clone") // it lasts ten minutes
 	}
 	if w.budget > 0 {

@@ -30,6 +30,7 @@ type host struct {
 	wallet   *wallet                      // nil unless it is a client
 	disk     *disk
 	node     atomic.Pointer[nodeState]
+	backups  atomic.Bool    // its backup nodes are running
 	replaced sync.Map       // the hashes of transactions that its node has changed, by the hash that the peer knows
 	original *host          // the validator of which it is a clone, or nil
 	signs    wake.Broadcast // a validator has asked its signer for a signature
@@ -105,7 +106,8 @@ func (w *world) host(name string) (h *host) {
 
 func (w *world) newBoot(h *host) {
 	b := &boot{span: span{from: time.Now()}, height: w.chain.height(), skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
-	b.mayExit.Store(h.original != nil)
+	node := h.node.Load()
+	b.mayExit.Store(h.original != nil || node != nil && node.mode.altersHashes())
 	b.ctx, b.stop = context.WithCancel(w.ctx)
 	h.boots = append(h.boots, b)
 	h.current.Store(b)
@@ -168,6 +170,12 @@ func (w *world) powerOn(h *host) {
 	w.adopt(h, w.network.Peer(h.name))
 	if h.wallet != nil { // its user has been waiting
 		w.users.Go(func() { w.payAtOnce(h) })
+	}
+	if h.role == p2p.RoleValidator {
+		select {
+		case w.started <- h:
+		default:
+		}
 	}
 }
 

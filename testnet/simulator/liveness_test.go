@@ -175,7 +175,15 @@ func (w *world) slowSettlement(p *payment) string {
 	}
 	waiting := slices.DeleteFunc(slices.Clone(w.payments.all), func(q *payment) bool { return q.seen.After(ready) || !w.pendingAt(ready)(q) })
 	if w.inVault() && faulty > 0 && len(waiting) > newPayeesPerBlock/2 {
-		return "" // a backlog extends the turn of a faulty validator too (section 11)
+		// A block with an older payment extends the turn of a faulty validator too (section 11).
+		for _, q := range waiting {
+			if older := w.chain.executed[q.id]; older != nil && older.height < m.height {
+				ready = latest(ready, w.chain.lanes[q.Sender][q.Seq].at.Add(w.blocks(2)))
+			}
+		}
+	}
+	if executed.Sub(ready) <= bound {
+		return ""
 	}
 	return fmt.Sprintf("was executed %s after it was ready, with %d faulty validators", executed.Sub(ready), faulty)
 }

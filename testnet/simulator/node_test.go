@@ -2,7 +2,6 @@ package simulator
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/ecdsa"
 	"encoding/json"
 	"errors"
@@ -39,7 +38,11 @@ const (
 	refusing          // it refuses transactions
 	choosy            // it refuses some transactions
 	starving          // a transaction has half of its gas limit, as if the chain's gas costs had doubled
+	forked            // its blocks after the genesis have other hashes
+	foreign           // its genesis has another hash
 )
+
+func (m nodeMode) altersHashes() bool { return m == forked || m == foreign }
 
 // nodeState is the current fault of a chain node.
 type nodeState struct {
@@ -59,6 +62,9 @@ func (w *world) dial(name string, chain *devchain.Chain, options tempo.Options) 
 	next := chain.Handler()
 	if h.nodeKey != (netfile.Key{}) {
 		next = atPath(next, devchain.ValidatorPath(h.nodeKey))
+	}
+	if slices.ContainsFunc(w.events, func(e event) bool { return e.target == name && e.kind.name == kindBackups }) {
+		options.Backups = []string{"http://" + foreignBackup, "http://" + healthyBackup}
 	}
 	return tempo.NewInProcess(&node{w, h, h.boot(), chain, next}, heads(), options)
 }
@@ -105,8 +111,8 @@ const sendMethod = "eth_sendRawTransaction"
 func (n *node) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	n.world.must(err)
-	state := cmp.Or(n.host.node.Load(), &nodeState{mode: healthy})
-	if state.mode == slow {
+	state := n.host.stateOf(r.URL.Host)
+	if state.mode == slow || state.mode.altersHashes() {
 		n.world.sleep(time.Duration(state.lag) * 100 * time.Millisecond)
 	}
 	switch {
@@ -228,6 +234,9 @@ func (n *node) forward(state *nodeState, call rpcCall) (json.RawMessage, error) 
 	request, recorder := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(body)), httptest.NewRecorder()
 	request.Header.Set("Content-Type", "application/json")
 	n.next.ServeHTTP(recorder, request)
+	if state.mode.altersHashes() && call.Method == "eth_getBlockByNumber" {
+		return alterHashes(state.mode, recorder.Body.Bytes())
+	}
 	return bytes.ReplaceAll(recorder.Body.Bytes(), mined, sent), nil
 }
 

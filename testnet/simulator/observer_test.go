@@ -16,6 +16,7 @@ type sighting struct {
 	votes     []*fastpay.Certificate
 	stage     fastpay.Stage
 	qc        *fastpay.QC
+	evidence  fastpay.StageEvidence
 }
 
 // observe records and checks everything that appears on a peer's Board, until the peer loses power.
@@ -34,7 +35,8 @@ func (w *world) observe(h *host, b *boot) {
 					return // there are too many to track
 				}
 				s := sighting{tx: item.Tx(), committee: item.Committee(), votes: board.Certificates(item.ID()), stage: item.Stage()}
-				s.qc, _ = board.QC(item.ID()) // nil without one
+				s.qc, _ = board.QC(item.ID())                  // nil without one
+				s.evidence, _ = board.StageEvidence(item.ID()) // zero without a result on the chain
 				sightings = append(sightings, s)
 			})
 			version, evidence, committees = board.Version(), board.Evidence(), board.Rules().Committees()
@@ -112,6 +114,7 @@ func (w *world) recordSighting(h *host, s sighting, restored bool) {
 	}
 	p.ended[h] = heldSince(p.ended[h], s.stage.BadEnd())
 	w.checkStage(h, p, s.stage)
+	w.checkCause(h, p, s.evidence)
 	b := h.boot()
 	// A payment that outlives its epoch stops being CERTIFIED when the peer receives the successor.
 	outlives := func(e *epoch) bool {

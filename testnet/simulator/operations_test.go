@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allegro-p2p/allegro/p2p"
@@ -12,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
+	dto "github.com/prometheus/client_model/go"
 )
 
 const checkOverride = "no network file overrides a live committee"
@@ -109,8 +111,8 @@ func (w *world) place(name string, c *p2p.Config) {
 	}
 }
 
-// falseRecovery starts a wallet with a network file in which one validator replaces the committee. The wallet runs on a
-// copy of its disk.
+// falseRecovery starts a wallet with a network file in which one validator replaces the committee. The file may have
+// other changes too. The wallet runs on a copy of its disk.
 func falseRecovery(w *world, e event, d dice) {
 	h, next := w.host(e.target), w.network.File().Committees[0]
 	next.Members = []netfile.Member{pick(d, next.Members...)}
@@ -118,29 +120,45 @@ func falseRecovery(w *world, e event, d dice) {
 	if !w.must(err) {
 		return
 	}
-	var ended error
+	file.Committees = slices.Clone(file.Committees)
+	change := edits{
+		"no other change": func() {},
+		"other limits":    func() { file.Limits.SponsoredPerPayerPerHour++ },
+		"no addresses": func() {
+			members := slices.Clone(file.Committees[0].Members)
+			for i := range members {
+				members[i].Addresses = nil
+			}
+			file.Committees[0].Members = members
+		},
+	}.apply(d)
+	var refused bool
 	if w.whileCalm(h, func() {
 		w.powerOff(h)
-		ended = w.runWithFile(h, file, e.length)
+		refused = w.refusesFile(h, file, e.length)
 		w.powerOn(h)
-	}) && !errors.Is(ended, peer.ErrLiveCommittee) {
-		w.fail(checkOverride, "%s runs with the file: %v", h.name, ended)
+	}) && !refused {
+		w.fail(checkOverride, "%s runs with a recovery and %s", h.name, change)
 	}
 }
 
-// runWithFile runs a host that is off with another network file for some time, and returns the peer's error.
-func (w *world) runWithFile(h *host, file *netfile.File, length time.Duration) error {
+// refusesFile starts a host that is off with another network file, and reports whether the peer exits within some time
+// and before it uses its chain node.
+func (w *world) refusesFile(h *host, file *netfile.File, length time.Duration) bool {
 	if !w.hold(w.starting) {
-		return nil
+		return true
 	}
 	h.file.Store(file)
 	p, err := w.network.Restart(context.WithoutCancel(w.ctx), h.name, h.disk.backup(0, dice{}))
 	h.file.Store(nil)
 	if <-w.starting; err != nil {
-		return err
+		return strings.Contains(err.Error(), "restore the previous file")
 	}
 	w.sleep(length)
-	return p.Stop()
+	followed := slices.ContainsFunc(w.metric(p, "allegro_chain_rpc_requests_total"), func(m *dto.Metric) bool {
+		return m.GetLabel()[0].GetValue() == "eth_chainId" && m.GetCounter().GetValue() > 0
+	})
+	return errors.Is(p.Stop(), peer.ErrLiveCommittee) && !followed
 }
 
 // approverOf returns the account that approves proposals for a member of a committee.

@@ -146,6 +146,7 @@ func newPlan(seed uint64) plan {
 	p.addAbuse()
 	p.addOperation()
 	p.addAbsentPayer()
+	p.addOtherNode()
 	if p.board = fastpay.DefaultBoardLimits(); p.evicts() {
 		p.board.Settled = pick(d, 0, 2, 8)
 	}

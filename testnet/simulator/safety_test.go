@@ -159,6 +159,30 @@ func (w *world) checkStage(h *host, p *payment, stage fastpay.Stage) {
 	}
 }
 
+// checkCause checks that the chain supports the cause that a peer reports for a payment whose slot is used.
+func (w *world) checkCause(h *host, p *payment, e fastpay.StageEvidence) {
+	if e.Cause == "" || e.Cause == fastpay.CauseUnused || p.Seq >= w.chain.nonce(p.Sender) {
+		return
+	}
+	ever := func(account common.Address, name string) bool { return len(*w.chain.periods(account, name)) > 0 }
+	use, right := w.chain.lanes[p.Sender][p.Seq], true
+	switch e.Cause {
+	case fastpay.CauseOutOfGas:
+		right = ever(p.Recipient, refuses) || ever(p.Sender, strayed) || w.inSubBlocks() // where an unpaid fee uses all gas
+	case fastpay.CauseBeforeParent:
+		right = slices.Contains(p.Parents, e.Parent)
+	case fastpay.CauseOutflow:
+		right = e.Outflow != common.Hash{}
+	case fastpay.CauseRedirected:
+		right = use.position == p.id
+	case fastpay.CauseSlotTaken:
+		right = use.position != p.id && (!w.isHonestPayment(p) || slices.ContainsFunc(w.payments.bySender[p.Sender], p.isRival))
+	}
+	if !right || e.Cause != fastpay.CauseSettled && e.Block.Time >= p.ValidBefore {
+		w.failLocked(checkStages, "%s reports the cause %s for %s", h.name, e.Cause, w.describe(p))
+	}
+}
+
 // checkConvictions checks I10. A peer with a restored disk has forgotten promises, and a former committee's keys may be
 // in other hands.
 func (w *world) checkConvictions(at *host, evidence []*fastpay.Evidence) {

@@ -51,7 +51,7 @@ var patron = testnet.FaucetHolder().Key
 func newWorld(p *plan, progress func()) *world {
 	w := &world{
 		plan: p, began: time.Now(), progress: progress, links: p2ptest.NewNet(p.roundTrip),
-		starting: make(chan struct{}, 1), changing: make(chan struct{}, 1), feeToken: devchain.Tokens()[1],
+		starting: make(chan struct{}, 1), started: make(chan *host), changing: make(chan struct{}, 1), feeToken: devchain.Tokens()[1],
 		hosts: make(map[string]*host), names: make(map[common.Address]string), partitions: make(map[int][][]string),
 		chain: newLedger(), payments: newPayments(), result: result{counts: make(map[string]int)},
 	}

@@ -30,6 +30,7 @@ type world struct {
 	links    *p2ptest.Net
 	network  *testnet.Network
 	starting chan struct{}  // held while a peer starts, because the network is not safe for concurrent use
+	started  chan *host     // receives a validator that has started, if a dishonest one is waiting
 	changing chan struct{}  // held during a committee change
 	rules    *fastpay.Rules // of the network file; it learns of no successions
 	node     *rpc.Client    // a chain node without faults
