@@ -102,6 +102,7 @@ var payees = []mutant{
 	behavior("self-settle", "10: a payee settles what the validators do not", payeeSettler.first("settle", "return")),
 	behavior("self-settle-pressing", "10: a payee settles at once after a third of the time",
 		payeeSettler.before("monitor", "if (late || pressing)", "pressing = false")),
+	behavior("self-settle-idle", "10: a payee settles nothing on a healthy network", payeeSettler.before("monitor", "if pressing ||", "pressing = true")),
 	behavior("self-settle-cap", "10: self-settlement keeps the hourly fee cap",
 		file("client/settlerfees.go").first("remaining", "return l.c.cfg.SelfSettlement.MaxFeePerHour")),
 	behavior("self-settle-promised", "10: self-settlement spares the money of the payee's own payments",

@@ -136,5 +136,6 @@ var subBlocks = []mutant{
 		boardClosure.always("AtHome", "!pending[id]")),
 	behavior("subblock-share", "4.7: at most one payment more than a block has taken waits at the node",
 		subBlock.never("next", "len(q.waiting)+fresh >= q.share")),
+	behavior("subblock-fork", "4.7: a validator refuses a node without sub-blocks", file("validator/lane.go").first("CheckLane", "return nil")),
 	behavior("subblock-start", "4.7: after a start nothing is sent before the next block", subBlock.never("next", "!q.emptied")),
 }

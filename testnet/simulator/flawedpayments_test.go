@@ -75,6 +75,11 @@ func (f *flaws) payment() flawedMessage {
 		"unknown fields":         func() { extension, m.extra, m.verdict = []any{"more"}, []any{"more"}, fastpay.VerdictAccept },
 		"an unknown committee":   ignored(func() { p.CommitteeID[0]++ }),
 		"an unlisted asset":      ignored(func() { p.Asset[19] += 9 }),
+		"a rival": func() {
+			rival := *p
+			rival.Amount[0]++
+			others, m.convicts, m.verdict = []any{[]any{rival.signed(), []any{}}}, true, fastpay.VerdictAccept
+		},
 		"a leading zero": func() {
 			var fields []any
 			w.must(rlp.DecodeBytes(p.Encode(), &fields))

@@ -18,7 +18,6 @@ import (
 type flaws struct {
 	dice
 	world     *world
-	epoch     *epoch
 	committee *fastpay.Committee
 	keys      []ed25519.PrivateKey // by signer index
 	// heads and hasBlock describe the receiver.
@@ -30,17 +29,7 @@ type flaws struct {
 func (w *world) newFlaws(d dice, p *testnet.Peer) *flaws {
 	f := &flaws{dice: d, world: w, committee: p.Validator.Successions().Last()}
 	p.Replica.Read(func(b *fastpay.Board) { f.heads, f.hasBlock = b.Heads(f.committee.ID()), b.Finalized().Number > 0 })
-	w.locked(func() {
-		f.epoch = w.epochOf(f.committee.ID())
-		for i, h := range f.epoch.members {
-			f.keys = append(f.keys, h.voteKey)
-			for _, b := range h.boots {
-				if f.committee.Key(i).Equal(b.voteKey.Public()) {
-					f.keys[i] = b.voteKey
-				}
-			}
-		}
-	})
+	w.locked(func() { f.keys = w.epochOf(f.committee.ID()).keys })
 	return f
 }
 
@@ -60,6 +49,7 @@ type flawedMessage struct {
 	value       []byte
 	extra       []any      // the fields after reached
 	payment     fastpay.ID // the first one, if any
+	convicts    bool       // it has two payments for one slot
 	verdict     fastpay.Verdict
 }
 
@@ -74,24 +64,20 @@ func (f *flaws) head() flawedMessage {
 	chain, signer, key, view := c.ChainID(), 0, f.keys[0], fastpay.HeadView{Hash: number(f.Uint64())}
 	changes := edits{
 		"another key":                    func() { key = f.world.newVoteKey("forger") },
+		"an unknown signer":              func() { signer = c.Len() },
 		"another chain":                  func() { chain++ },
 		"a final block above the newest": func() { view.FinalizedHeight++ },
 	}
-	for _, held := range f.heads {
-		if f.hasKey(held.Signer()) {
-			changes["an old view and a lack"] = func() {
-				signer, key, m.extra, m.verdict = held.Signer(), f.keys[held.Signer()], []any{[]p2p.Lack{falseLack}}, fastpay.VerdictIgnore
-			}
+	if len(f.heads) > 0 {
+		held := pick(f.dice, f.heads...)
+		changes["an old view and a lack"] = func() {
+			signer, key, m.extra, m.verdict = held.Signer(), f.keys[held.Signer()], []any{[]p2p.Lack{falseLack}}, fastpay.VerdictIgnore
 		}
 	}
 	m.flaw = changes.apply(f.dice)
 	fields := []any{chain, c.ID(), uint(signer), view.Height, view.Hash, view.Time, view.FinalizedHeight, view.FinalizedHash, view.FinalizedTime}
 	m.value = f.world.encode(append(fields, ed25519.Sign(key, fastpay.H("allegro/v1/head", f.world.encode(fields...)).Bytes()))...)
 	return m
-}
-
-func (f *flaws) hasKey(signer int) bool {
-	return f.committee.Key(signer).Equal(f.keys[signer].Public())
 }
 
 func (f *flaws) batch() flawedMessage {

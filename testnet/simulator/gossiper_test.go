@@ -106,6 +106,9 @@ func (g gossiper) check(m flawedMessage, heard p2p.Heard) {
 	if slices.ContainsFunc(g.target.Node.Members(g.committee.ID()), func(m p2p.MemberInfo) bool { return slices.Contains(m.Lacks, falseLack) }) {
 		w.fail(checkValid, "%s believes a lack that a stranger has reported", g.host.name)
 	}
+	if m.convicts && heard.Verdict == fastpay.VerdictAccept && !w.has(abuseKind.name) && !g.hasEvidence(m.payment) {
+		w.fail(checkVerdicts, "%s holds two payments for one slot, but no evidence", g.host.name)
+	}
 	if heard.Verdict != fastpay.VerdictAccept || !w.keepsItsValidators() || w.has(abuseKind.name) || !w.sleep(time.Second) {
 		return
 	}
@@ -115,6 +118,16 @@ func (g gossiper) check(m flawedMessage, heard p2p.Heard) {
 			w.failLocked(checkVerdicts, "%s has not forwarded %s", g.host.name, short(m.payment))
 		}
 	})
+}
+
+func (g gossiper) hasEvidence(id fastpay.ID) (found bool) {
+	g.target.Replica.Read(func(b *fastpay.Board) {
+		found = slices.ContainsFunc(b.Evidence(), func(e *fastpay.Evidence) bool {
+			first, second := e.Payments()
+			return first.ID() == id || second.ID() == id
+		})
+	})
+	return found
 }
 
 // helloAs returns a function that answers hellos. If isMember is set, it claims a seat and signs with key.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/testnet"
@@ -67,12 +68,25 @@ func (w *world) checkAlarms(h *host) {
 		if expiries > 0 && int(w.total(p, "allegro_certified_expired_total")) < expiries {
 			w.fail(checkAlarm, "%s has not counted %d certified payments that have expired", h.name, expiries)
 		}
+		if holdsConflictingHead(p, active) && w.total(p, "allegro_head_conflicts_total") == 0 && h.boot().height == 0 {
+			w.fail(checkAlarm, "%s has not counted a Head that contradicts its final block", h.name)
+		}
 		members := p.Node.Members(active.committee.ID())
 		w.locked(func() {
 			w.checkLacks(h, active, members)
 			w.checkExpiries(h)
 		})
 	})
+}
+
+func holdsConflictingHead(p *testnet.Peer, e *epoch) (found bool) {
+	p.Replica.Read(func(b *fastpay.Board) {
+		final := b.Finalized()
+		found = final.Number > 0 && slices.ContainsFunc(b.Heads(e.committee.ID()), func(h *fastpay.Head) bool {
+			return h.View().FinalizedHeight == final.Number && h.View().FinalizedHash != final.Hash
+		})
+	})
+	return found
 }
 
 // isSolvent reports whether a host is a vault's validator that knows that it can pay for a batch. mu must be held.

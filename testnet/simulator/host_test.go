@@ -107,7 +107,7 @@ func (w *world) host(name string) (h *host) {
 func (w *world) newBoot(h *host) {
 	b := &boot{span: span{from: time.Now()}, height: w.chain.height(), skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
 	node := h.node.Load()
-	b.mayExit.Store(h.original != nil || node != nil && node.mode.altersHashes())
+	b.mayExit.Store(h.original != nil || node != nil && node.mode.isOtherChain())
 	b.ctx, b.stop = context.WithCancel(w.ctx)
 	h.boots = append(h.boots, b)
 	h.current.Store(b)

@@ -40,9 +40,10 @@ const (
 	starving          // a transaction has half of its gas limit, as if the chain's gas costs had doubled
 	forked            // its blocks after the genesis have other hashes
 	foreign           // its genesis has another hash
+	generic           // it has none of Tempo's own methods
 )
 
-func (m nodeMode) altersHashes() bool { return m == forked || m == foreign }
+func (m nodeMode) isOtherChain() bool { return m == forked || m == foreign || m == generic }
 
 // nodeState is the current fault of a chain node.
 type nodeState struct {
@@ -112,7 +113,7 @@ func (n *node) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	n.world.must(err)
 	state := n.host.stateOf(r.URL.Host)
-	if state.mode == slow || state.mode.altersHashes() {
+	if state.mode == slow || state.mode.isOtherChain() {
 		n.world.sleep(time.Duration(state.lag) * 100 * time.Millisecond)
 	}
 	switch {
@@ -216,6 +217,8 @@ func (n *node) forward(state *nodeState, call rpcCall) (json.RawMessage, error) 
 	switch state.mode {
 	case lagging:
 		n.resolveTags(call.Params, max(state.height, n.chain.Height()-min(state.lag, n.chain.Height())))
+	case generic:
+		call.Method = strings.TrimPrefix(call.Method, "tempo_")
 	case stuck, rewound:
 		n.resolveTags(call.Params, state.height)
 	}
@@ -234,7 +237,7 @@ func (n *node) forward(state *nodeState, call rpcCall) (json.RawMessage, error) 
 	request, recorder := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(body)), httptest.NewRecorder()
 	request.Header.Set("Content-Type", "application/json")
 	n.next.ServeHTTP(recorder, request)
-	if state.mode.altersHashes() && call.Method == "eth_getBlockByNumber" {
+	if state.mode.isOtherChain() && call.Method == "eth_getBlockByNumber" {
 		return alterHashes(state.mode, recorder.Body.Bytes())
 	}
 	return bytes.ReplaceAll(recorder.Body.Bytes(), mined, sent), nil

@@ -95,7 +95,11 @@ func forkedNode(w *world, e event, d dice) {
 		h.node.Store(&nodeState{mode: forked})
 		w.eventually(checkOneChain, time.Minute, func() string { return unless(p.Validator.Halted() != nil, h.name+" still signs") })
 		w.powerOff(h)
-		h.node.Store(&nodeState{mode: pick(d, forked, foreign), lag: 1})
+		modes := []nodeMode{forked, foreign}
+		if w.inSubBlocks() {
+			modes = append(modes, generic)
+		}
+		h.node.Store(&nodeState{mode: pick(d, modes...), lag: 1})
 		w.powerOn(h)
 		w.eventually(checkOneChain, time.Minute, func() string { return unless(h.boot().ctx.Err() != nil, h.name+" still runs") })
 		w.powerOff(h)

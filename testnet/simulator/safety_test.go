@@ -136,6 +136,11 @@ func (w *world) checkQC(h *host, p *payment, qc *fastpay.QC) {
 	if !isQuorum(p.epoch.committee, signed) {
 		w.failLocked(checkQuorum, "the QC of %s at %s has only %d votes", w.describe(p), h.name, len(qc.Certificates()))
 	}
+	for _, vote := range qc.Certificates() {
+		if isQuorum(p.epoch.committee, func(i int) bool { return i != vote.Signer() && signed(i) }) {
+			w.failLocked(checkQuorum, "the QC of %s at %s has a surplus vote", w.describe(p), h.name)
+		}
+	}
 }
 
 // checkStage checks that the chain supports the stage that a peer reports.
