@@ -20,7 +20,7 @@ type sigCache struct {
 	young, old map[common.Hash]struct{}
 }
 
-// skipVerify is passed in place of a cache to skip verifying votes that this peer verified before it stored them.
+// skipVerify is passed in place of a cache to skip signatures that this peer verified before it stored them.
 var skipVerify = new(sigCache)
 
 func newSigCache() *sigCache { return &sigCache{young: make(map[common.Hash]struct{})} }

@@ -110,6 +110,24 @@ func (r *Rules) ParseTx(raw []byte) (*Tx, error) {
 	return r.parseTx(raw, true, noMemory{}, nil)
 }
 
+// ParseStored decodes a payment and its certificates, which the caller verified before it stored them. It applies the
+// current rules of the network, but verifies no signature. Never use it for data from another party.
+func (r *Rules) ParseStored(payment []byte, certificates [][]byte) (*Tx, []*Certificate, error) {
+	tx, err := r.parseTx(payment, true, noMemory{}, skipVerify)
+	if err != nil {
+		return nil, nil, err
+	}
+	var votes []*Certificate
+	for _, raw := range certificates {
+		c, err := r.parseCertificate(tx.CommitteeID(), tx.id, raw, skipVerify)
+		if err != nil {
+			return nil, nil, err
+		}
+		votes = append(votes, c)
+	}
+	return tx, votes, nil
+}
+
 // parseTx checks the envelope before it verifies the signature, which costs the most. A payment that
 // held already has is not verified again.
 func (r *Rules) parseTx(raw []byte, policy bool, held Memory, sigs *sigCache) (*Tx, error) {
@@ -130,6 +148,9 @@ func (r *Rules) parseTx(raw []byte, policy bool, held Memory, sigs *sigCache) (*
 func verifyTx(c *Committee, body *txBody, id ID, held Memory, sigs *sigCache) (*Tx, error) {
 	if tx, ok := held.Tx(id); ok && bytes.Equal(tx.signature, body.Signature) {
 		return tx, nil
+	}
+	if sigs == skipVerify {
+		return body.tx(id), nil
 	}
 	sig := body.Signature
 	if len(sig) > maxSignature {

@@ -210,9 +210,9 @@ func decodeStored(value []byte) (*storedEntry, error) {
 	return s, nil
 }
 
-// entry verifies the stored form. It can fail because the rules may have changed since the payment was stored.
+// entry checks the stored form against the rules, which may have changed since the payment was stored.
 func (s *storedEntry) entry(rules *fastpay.Rules) (*entry, error) {
-	tx, err := rules.ParseTx(s.Tx)
+	tx, certificates, err := rules.ParseStored(s.Tx, s.Certificates)
 	if err != nil {
 		return nil, err
 	}
@@ -221,15 +221,10 @@ func (s *storedEntry) entry(rules *fastpay.Rules) (*entry, error) {
 		return nil, fastpay.WrongCommittee
 	}
 	e := &entry{position: s.Position, finalAt: fromMicros(s.FinalAt), record: replica.Record{
-		Tx: tx, Stage: fastpay.Stage(s.Stage), Final: s.Final, Outcome: s.Outcome.outcome(), Evidence: s.Evidence.evidence(),
+		Tx: tx, Certificates: certificates, Stage: fastpay.Stage(s.Stage), Final: s.Final, Outcome: s.Outcome.outcome(), Evidence: s.Evidence.evidence(),
 	}}
 	var signed []*fastpay.Certificate
-	for i, raw := range s.Certificates {
-		c, err := rules.ParseCertificate(tx.CommitteeID(), tx.ID(), raw)
-		if err != nil {
-			return nil, err
-		}
-		e.record.Certificates = append(e.record.Certificates, c)
+	for i, c := range certificates {
 		if slices.Contains(s.QC, uint64(i)) {
 			signed = append(signed, c)
 		}
