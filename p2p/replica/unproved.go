@@ -21,8 +21,8 @@ type unproved struct {
 type unprovedPayment struct {
 	tx       *fastpay.Tx
 	requests int
-	// rank adds the payments of the same lane that are ahead in the queue to requests. A payer therefore cannot keep the
-	// front of the queue, with one lane or with many.
+	// rank adds the payments of the same lane that are ahead in the queue to requests. Neither one lane nor old
+	// payments can therefore keep the front of the queue.
 	rank int
 }
 

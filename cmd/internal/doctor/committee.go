@@ -36,9 +36,12 @@ func (e *examination) measureMembers(file *netfile.File, c *fastpay.Committee) [
 	return out
 }
 
+// noTCPAddress is the problem of a validator that cannot be tested.
+const noTCPAddress = "network.toml has no TCP address for it"
+
 // tryMember connects to the first TCP address that answers.
 func (e *examination) tryMember(addresses []string) (reached bool, problem string) {
-	problem = "network.toml has no TCP address for it"
+	problem = noTCPAddress
 	for _, a := range addresses {
 		network, hostport, err := p2p.Endpoint(a)
 		if err != nil {
@@ -64,7 +67,7 @@ func (e *examination) examineSoleValidator(members []netfile.Member) {
 	if own == nil || len(members) != 1 || members[0].Key != own.Public {
 		return
 	}
-	if reached, problem := e.tryMember(members[0].Addresses); !reached {
+	if reached, problem := e.tryMember(members[0].Addresses); !reached && problem != noTCPAddress {
 		e.add(bad(Yellow, "listen", "if it has moved, correct its address in every peer's network.toml, or add the new one to their p2p.peers",
 			"the only validator cannot be reached at its listed addresses: %s", problem))
 	}

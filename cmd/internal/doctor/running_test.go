@@ -224,3 +224,13 @@ func conditionCauses() []cause {
 		}},
 	}
 }
+
+func TestSoleValidatorWithoutTCPIsNotReportedAsUnreachable(t *testing.T) {
+	w := newFixture(t, nil)
+	w.file.Committees[0].Members = w.members()[:1]
+	w.member(0).Addresses = []string{"/ip4/127.0.0.1/udp/1/quic-v1/p2p/" + w.peerID(w.home)}
+	w.opts.Running = w.dave().peer()
+	for _, f := range w.examine() {
+		require.NotContains(t, f.Measured, "the only validator")
+	}
+}
