@@ -190,9 +190,7 @@ func (r *Replica) runRepair(ctx context.Context, network Network, validators boo
 		peer := peers[turn%len(peers)]
 		err := r.repair(ctx, network, peer)
 		if validators && r.cfg.VoteKey != nil {
-			var ids []fastpay.ID
-			var dropped int
-			r.Read(func(b *fastpay.Board) { ids, dropped = waiting.next(b) })
+			ids, dropped := waiting.next(r.Read)
 			r.metrics.unrepaired.Add(float64(dropped))
 			err = errors.Join(err, r.fetchIDs(ctx, network, peer, kindRepair, ids))
 		}

@@ -35,6 +35,6 @@ func TestOnePayerCannotTakeTheRepairOfVotes(t *testing.T) {
 
 		time.Sleep(13 * time.Second) // two rounds
 		require.True(t, slices.ContainsFunc(network.requests("validator"), func(r p2p.SyncRequest) bool { return slices.Contains(r.IDs, honest.ID()) }))
-		require.EqualValues(t, 5, counter(t, registry, "allegro_board_dropped_total"))
+		require.EqualValues(t, 2*5, counter(t, registry, "allegro_board_dropped_total"), "each round considers the dropped payments again")
 	})
 }
