@@ -23,7 +23,7 @@ var logger = log.Logger("allegro/archive")
 const (
 	// maxCommit is the maximum number of payments in one synced commit, about 1 MB.
 	maxCommit = 512
-	// maxCached is the number of verified payments that are cached, about a minute's worth on a busy network. They
+	// maxCached is the number of parsed payments that are cached, about a minute's worth on a busy network. They
 	// share their large parts with the Board.
 	maxCached = 8_192
 	// maxRecent is the number of payments whose latest change [Archive.Since] can return.
@@ -269,7 +269,7 @@ func (c *commit) put(r replica.Record) error {
 	return errors.Join(c.write.Set(keyOf(storekey.AggregatorEntry, id), value), c.index(old, e))
 }
 
-// load returns a payment's entry from the cache, or else by verifying its stored form.
+// load returns a payment's entry from the cache, or else by parsing its stored form.
 func (a *Archive) load(id fastpay.ID, stored []byte) (*entry, error) {
 	if e, ok := a.cache.Get(id); ok {
 		return e, nil

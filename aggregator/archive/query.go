@@ -41,7 +41,7 @@ type Page struct {
 	Next uint64
 }
 
-// candidate is a payment that a query has read: either a cached entry, or a stored form that is not verified yet.
+// candidate is a payment that a query has read: either a cached entry, or a stored form that is not parsed yet.
 type candidate struct {
 	entry  *entry
 	stored *storedEntry
@@ -55,7 +55,7 @@ func (a *Archive) Record(id fastpay.ID) (replica.Record, bool, error) {
 	if err != nil || f == nil {
 		return replica.Record{}, false, err
 	}
-	r, ok := a.verify(f)
+	r, ok := a.parse(f)
 	return r, ok, nil
 }
 
@@ -82,14 +82,14 @@ func (a *Archive) Records(f Filter) (Page, error) {
 	}
 	page := Page{Next: next}
 	for _, found := range list {
-		if r, ok := a.verify(found); ok {
+		if r, ok := a.parse(found); ok {
 			page.Records = append(page.Records, r)
 		}
 	}
 	return page, nil
 }
 
-// list returns the unverified payments of a page.
+// list returns the unparsed payments of a page.
 func (a *Archive) list(f Filter) (list []*candidate, next uint64, err error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
@@ -193,8 +193,8 @@ func (f *candidate) firstSeen() time.Time {
 	return time.Time{}
 }
 
-// verify returns the payment if it is valid under the current rules, which may have changed since it was archived.
-func (a *Archive) verify(f *candidate) (replica.Record, bool) {
+// parse returns the payment if it is valid under the current rules, which may have changed since it was archived.
+func (a *Archive) parse(f *candidate) (replica.Record, bool) {
 	if f.entry != nil {
 		return f.entry.record, true
 	}
@@ -228,7 +228,7 @@ func (a *Archive) Since(version uint64, max int) (records []replica.Record, upTo
 		return nil, version, err
 	}
 	for _, f := range list {
-		if r, ok := a.verify(f); ok {
+		if r, ok := a.parse(f); ok {
 			records = append(records, r)
 		}
 	}
