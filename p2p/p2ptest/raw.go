@@ -166,6 +166,9 @@ func (r *Raw) AnswerWith(id string, answer func(from p2p.PeerID, request []byte)
 	})
 }
 
+// Disable removes the support for a protocol.
+func (r *Raw) Disable(id string) { r.host.RemoveStreamHandler(protocol.ID(id)) }
+
 // Request sends payload as one frame to a connected peer, and returns the payload of the response.
 func (r *Raw) Request(ctx context.Context, to p2p.PeerID, id string, payload []byte) ([]byte, error) {
 	return r.RequestBytes(ctx, to, id, frame(payload))
@@ -173,11 +176,17 @@ func (r *Raw) Request(ctx context.Context, to p2p.PeerID, id string, payload []b
 
 // Send is like [Raw.Request], but reads nothing and leaves the stream open until the peer is closed.
 func (r *Raw) Send(ctx context.Context, to p2p.PeerID, id string, payload []byte) error {
+	_, err := r.Open(ctx, to, id, payload)
+	return err
+}
+
+// Open is like [Raw.Send], but returns a reader of the responses.
+func (r *Raw) Open(ctx context.Context, to p2p.PeerID, id string, payload []byte) (io.Reader, error) {
 	stream, err := r.host.NewStream(ctx, to, protocol.ID(id))
 	if err == nil {
 		_, err = stream.Write(frame(payload))
 	}
-	return err
+	return stream, err
 }
 
 // RequestBytes is [Raw.Request] for bytes that need not be a frame.

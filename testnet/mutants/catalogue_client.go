@@ -27,7 +27,13 @@ var wallets = []mutant{
 		planner.never("expiry", "plan.Expiry > 0")),
 	behavior("wallet-time", "5.7: dishonest validators cannot move a wallet's time",
 		planner.before("now", "slices.Sort(reported)", "return slices.Max(reported)")),
+	behavior("wallet-fee", "5.8: a wallet offers exactly the required fee",
+		planner.before("plan", "ask :=", "if !env.Fee.IsZero() { env.Fee[0]++ }")),
+	behavior("wallet-parents", "5.8: a wallet cites as few parents as cover the debit",
+		ledgerPlan.before("plan", "var spare", "funds = true"),
+		ledgerPlan.replace("plan", "s.covers(&account.Balance, amount) || len(plan.Parents) == MaxParents", "len(plan.Parents) == MaxParents")),
 	behavior("wallet-checks", "5.9: a wallet applies the voting rules before it journals", signUnchecked),
+	behavior("invalid-certificate", "5.10: an invalid certificate is dropped", file("fastpay/certificate.go").never("verifyCertificate", "sigs != skipVerify")),
 }
 
 // stages are the mutants of section 6.

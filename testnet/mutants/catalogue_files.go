@@ -62,6 +62,7 @@ const (
 	fileCommittee  file = "p2p/netfile/validatecommittee.go"
 	fileLimits     file = "p2p/netfile/validate.go"
 	fileSuccession file = "p2p/netfile/succession.go"
+	forwarding     file = "p2p/forwarding.go"
 	hello          file = "p2p/hello.go"
 	peerRecovery   file = "p2p/peer/recovery.go"
 	validation     file = "p2p/validate.go"

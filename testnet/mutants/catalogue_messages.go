@@ -37,6 +37,7 @@ var formats = []mutant{
 	behavior("signer-range", "1: a signer index is that of a member", committee.first("signer", "i %= uint64(c.Len())")),
 	behavior("qc-minimal", "1: peers assemble just enough certificates", qc.never("NewQC", "qc.weight >= c.Quorum()")),
 	behavior("evidence-created", "1: a peer that holds two payments for a slot creates evidence", boardVotes.first("convictPayer", "return")),
+	behavior("evidence-of-votes", "1: a peer that holds two CertBatches for a slot creates evidence", boardVotes.skip("addVote", "b.addOwnEvidence(e)")),
 	behavior("head-conflict", "1: a Head that contradicts a final block is counted", file("p2p/replica/forks.go").first("compareHead", "return")),
 	behavior("head-signature", "1: a Head is signed by its validator", head.skip("verifyHead", "if !c.verify(")),
 	behavior("head-chain", "1: a Head is for the committee's chain", head.never("verifyHead", "body.ChainID != c.ChainID()")),
@@ -60,7 +61,13 @@ var gossip = []mutant{
 		rules.before("checkPolicy", `return refuse(NotPaymentTx, "asset`, "return InvalidFormat")),
 	behavior("ignore-expired", "3: an expired payment is ignored", file("p2p/replica/replica.go").never("GossipPayments", "now >= expiry")),
 	behavior("ignore-escapes", "3: an escaped signature is not gossiped", validation.skip("checkPayments", "return errEscapes")),
-	behavior("forwarding", "3: an accepted message is forwarded", file("p2p/forwarding.go").first("redundant", "return true")),
+	behavior("forwarding", "3: an accepted message is forwarded", forwarding.first("redundant", "return true")),
+	behavior("forward-votes", "3: a CertBatch from another peer than its author is forwarded",
+		forwarding.first("redundant", "if kind == gossip.Cert { return true }")),
+	behavior("forward-evidence", "3: evidence is always forwarded", forwarding.first("redundant", "if kind == gossip.Evidence { return true }")),
+	behavior("push-escapes", "3: an escaped signature is pushed only to wallets that ask for it",
+		file("p2p/subscriber.go").always("sendVotes", "w.escapes.Load()")),
+	behavior("hello-outdated", "3: a peer of version 1 is reported as outdated", file("p2p/handshake.go").first("outdated", "return")),
 	behavior("lack-sender", "3: lacks count only from a peer that has proved the vote key", file("p2p/lacks.go").never("record", "!ok || peer != from")),
 }
 

@@ -12,9 +12,8 @@
 // variable ALLEGRO_MUTANT lists those that are active at run time.
 //
 // The catalogue covers the rules whose removal changes what honest peers or the vault decide about money, or what peers
-// accept or report. It leaves out the tuning of gossip, the handling of earlier releases, and the values that the spec
-// marks as local, unless settlement depends on them. A rule that the product enforces in
-// several places is disabled in all of them.
+// accept or report. It leaves out the values that the spec marks as local, unless settlement depends on them. A rule that
+// the product enforces in several places is disabled in all of them.
 //
 // Compiling the contract's mutants requires npm ci in tempo/vault/solc.
 package main

@@ -124,6 +124,10 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 	if first == nil {
 		return nil
 	}
+	if add {
+		w.replayWithOutsiders(staying[0], first, newDice(w.seed, 6))
+	}
+	w.users.Go(func() { w.succeedWithBareQuorum(first) })
 	w.vote(d, operators, first, waver, propose)
 	if w.hasOperations() && d.chance(70) {
 		w.approveOffline(operators, first)

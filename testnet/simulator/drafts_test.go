@@ -3,6 +3,7 @@ package simulator
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -31,6 +32,10 @@ func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 		problem = "its predecessor is REJECTED"
 	case h.wallet.frugal && env.Fee.Uint64() > w.baseFee():
 		problem = "its fee is above the wallet's maximum"
+	case env.Fee.Uint64() != w.baseFee() && env.Fee.Uint64() != w.highestFee():
+		problem = "no payment requires its fee"
+	case w.citesTooMuch(&env):
+		problem = "it does not need its smallest parent"
 	case w.lacksOwnFee(h, &env):
 		problem = "the money is needed for a settlement that it sponsors"
 	case h.awake(now.Add(-w.viewLag()), now):
@@ -39,6 +44,25 @@ func (w *world) checkDraft(h *host, tx *fastpay.Tx) {
 	if problem != "" {
 		w.failLocked(checkWallet, "%s has signed %s for slot %d, although %s", h.name, short(tx.ID()), env.Seq, problem)
 	}
+}
+
+// citesTooMuch reports whether a payment without pending predecessors is covered without one of its parents, at every
+// block that its wallet can have read. mu must be held.
+func (w *world) citesTooMuch(env *fastpay.Envelope) bool {
+	since := time.Now().Add(-w.viewLag())
+	if len(env.Parents) == 0 || !w.calm(w.began, time.Now()) || env.Seq > 0 && w.slotFreeAt(env.Sender, env.Seq-1, since) {
+		return false
+	}
+	cover, smallest := w.balance(env.Sender), int64(math.MaxInt64)
+	for _, balances := range w.chain.earlier[w.chain.heightAt(since):] {
+		cover = min(cover, balances[w.funds(env.Sender)])
+	}
+	for _, id := range env.Parents {
+		if p := w.payments.byID[id]; p != nil {
+			cover, smallest = cover+int64(p.Amount.Uint64()), min(smallest, int64(p.Amount.Uint64()))
+		}
+	}
+	return cover-smallest >= int64(env.Amount.Uint64()+env.Fee.Uint64())
 }
 
 // checkResubmission checks that a validator has been asked directly for its vote, if an honest payment has been waiting

@@ -146,3 +146,76 @@ func (w *world) awaitChoice(d dice, old *epoch) (next *epoch) {
 		w.sleep(time.Until(timeOf(passed)))
 	}
 }
+
+const checkElection = "approvals are counted as specified"
+
+// replayWithOutsiders gives the product's election the approvals of a proposal in random order, with those of thousands
+// of other accounts in between. So many transactions would take too long on the chain.
+func (w *world) replayWithOutsiders(h *host, next *epoch, d dice) {
+	var proposal *fastpay.Proposal
+	if w.use(h, func(_ context.Context, p *testnet.Peer) { proposal = p.Validator.Successions().Proposal(next.proposal) }); proposal == nil {
+		return
+	}
+	accounts := func(e *epoch) (list []common.Address) {
+		for _, m := range e.members {
+			list = append(list, w.approverOf(m, e))
+		}
+		return list
+	}
+	current, proposed := accounts(next.predecessor), accounts(next)
+	isCurrent := func(a common.Address) bool { return slices.Contains(current, a) }
+	order := slices.Concat(current, slices.DeleteFunc(slices.Clone(proposed), isCurrent))
+	d.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	at := d.IntN(len(order) + 1)
+	for i := range between(d, 4_094, 4_100) {
+		order = slices.Insert(order, at+i, common.BytesToAddress(number(uint64(i)).Bytes()))
+	}
+	var approvals []fastpay.Approval
+	for _, account := range order {
+		approvals = append(approvals, fastpay.Approval{Sponsor: account, Proposal: next.proposal})
+	}
+	outsiders := slices.DeleteFunc(order, isCurrent)
+	counted := slices.Concat(current, outsiders[max(0, len(outsiders)-4_096):])
+	expected := isQuorum(next.committee, func(i int) bool { return slices.Contains(counted, proposed[i]) })
+	election := fastpay.NewElection(next.predecessor.committee, current, w.maxLife, fastpay.ElectionState{})
+	if chosen, _ := election.Read(0, approvals, func(common.Hash) *fastpay.Proposal { return proposal }); (chosen != nil) != expected {
+		w.fail(checkElection, "with %d outsiders, chosen is %t for %s", len(outsiders), !expected, short(next.proposal))
+	}
+}
+
+// succeedWithBareQuorum stops validators around the start of a chosen committee, so that its succession requires the
+// signatures of those that abstain. It does nothing if none does.
+func (w *world) succeedWithBareQuorum(next *epoch) {
+	old, abstains := next.predecessor, func(h *host) bool { return !h.boot().abstains[next.predecessor].IsZero() }
+	var present, absent []*host
+	w.sleep(time.Until(timeOf(next.committee.Start())) - time.Second)
+	w.locked(func() {
+		if old.successor != next || !slices.ContainsFunc(old.members, abstains) {
+			return
+		}
+		present = slices.DeleteFunc(slices.Clone(old.members), func(h *host) bool { return h.dishonest })
+		for _, h := range slices.Clone(present) {
+			rest := slices.DeleteFunc(slices.Clone(present), func(other *host) bool { return other == h })
+			if !abstains(h) && isQuorum(old.committee, func(i int) bool { return slices.Contains(rest, old.members[i]) }) {
+				present, absent = rest, append(absent, h)
+			}
+		}
+	})
+	if len(absent) == 0 {
+		return
+	}
+	since, length := time.Now().Add(-silenceNoticed), w.viewLag()+10*time.Second
+	var outage sync.WaitGroup
+	defer outage.Wait()
+	for _, h := range absent {
+		outage.Go(func() { w.operate(h, func() { w.powerOff(h); w.sleep(length + time.Second); w.powerOn(h) }) })
+	}
+	if !w.sleep(length) || slices.ContainsFunc(present, func(h *host) bool { return w.knows(h, next) }) {
+		return
+	}
+	w.locked(func() {
+		if old.successor == next && !slices.ContainsFunc(present, func(h *host) bool { return !h.awake(since, time.Now()) }) {
+			w.failLocked(checkLiveness, "a quorum with an abstaining validator has not signed the succession")
+		}
+	})
+}

@@ -43,6 +43,7 @@ func forger(w *world, e event, d dice) {
 	w.gossipFlaws(e.name("gossiper"), d)
 	w.proposeFlaws(d)
 	w.editFiles(d)
+	w.sendSelectively(e.name("visitor"), d)
 }
 
 // checkProposals checks that a validator holds no invalid proposal, and records the others.

@@ -106,7 +106,7 @@ func (g gossiper) check(m flawedMessage, heard p2p.Heard) {
 	if slices.ContainsFunc(g.target.Node.Members(g.committee.ID()), func(m p2p.MemberInfo) bool { return slices.Contains(m.Lacks, falseLack) }) {
 		w.fail(checkValid, "%s believes a lack that a stranger has reported", g.host.name)
 	}
-	if m.convicts && heard.Verdict == fastpay.VerdictAccept && !w.has(abuseKind.name) && !g.hasEvidence(m.payment) {
+	if m.convicts && heard.Verdict == fastpay.VerdictAccept && !w.has(abuseKind.name) && !hasEvidence(g.target, m.payment) {
 		w.fail(checkVerdicts, "%s holds two payments for one slot, but no evidence", g.host.name)
 	}
 	if heard.Verdict != fastpay.VerdictAccept || !w.keepsItsValidators() || w.has(abuseKind.name) || !w.sleep(time.Second) {
@@ -120,8 +120,8 @@ func (g gossiper) check(m flawedMessage, heard p2p.Heard) {
 	})
 }
 
-func (g gossiper) hasEvidence(id fastpay.ID) (found bool) {
-	g.target.Replica.Read(func(b *fastpay.Board) {
+func hasEvidence(at *testnet.Peer, id fastpay.ID) (found bool) {
+	at.Replica.Read(func(b *fastpay.Board) {
 		found = slices.ContainsFunc(b.Evidence(), func(e *fastpay.Evidence) bool {
 			first, second := e.Payments()
 			return first.ID() == id || second.ID() == id

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 type ledger struct {
 	times    []uint64 // of the blocks, by height
 	balances map[holding]int64
+	earlier  []map[holding]int64 // the balances at all blocks but the newest, by height
 	outflows map[holding][]outflow
 	lanes    map[common.Address][]slotUse
 	// moves are the executed payments and the ordinary transfers with a memo.
@@ -196,7 +198,7 @@ func (w *world) nameOf(account common.Address) string {
 // readBlocks records the blocks that the ledger lacks. The chain has just mined them.
 func (w *world) readBlocks() error {
 	for w.chain.height() < w.network.Chain.Height() {
-		w.chain.times = append(w.chain.times, chainNow())
+		w.chain.times, w.chain.earlier = append(w.chain.times, chainNow()), append(w.chain.earlier, maps.Clone(w.chain.balances))
 		var logs []types.Log
 		height := hexutil.Uint64(w.chain.height())
 		if err := w.node.Call(&logs, "eth_getLogs", map[string]any{"fromBlock": height, "toBlock": height}); err != nil {
