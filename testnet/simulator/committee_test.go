@@ -107,6 +107,9 @@ func (w *world) replaceCommittee(d dice, leavePercent, rotatePercent int, add bo
 	operators := slices.DeleteFunc(w.honest(p2p.RoleValidator), func(h *host) bool { return !slices.Contains(old.members, h) })
 	if add {
 		h := w.addNewcomer()
+		if h.boot() == nil {
+			return nil // the run has failed
+		}
 		staying, operators, newKeys[h] = append(staying, h), append(operators, h), h.voteKey
 	}
 	w.fundApprovers(staying)
