@@ -224,6 +224,7 @@ func (w *world) batchFault(s *submission) string {
 			!slices.ContainsFunc(s.earlier(h.submissions), func(e *submission) bool { return e.height+2 >= s.height && !slices.Contains(before, e) }):
 			return "the vault has skipped " + short(p.id) + " before, and still does"
 		case n >= 1 && max(s.tip, before[n-1].tip) == usualTip && w.wealthy() && s.gas > vaultlist.BlockGas-4*burnedGas &&
+			s.height >= before[n-1].height+2 && s.at.Sub(before[n-1].at) >= 2*w.blockTime && // the tip changes once per turn
 			w.contested.cover(before[n-1].at.Add(-w.blockTime), s.at) && h.sound(before[n-1].at, s.at) && !w.halts.touch(before[n-1].at, s.at):
 			return "other calls have displaced " + short(p.id) + " at this tip"
 		}
