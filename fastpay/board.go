@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/lru"
 )
 
 // BoardLimits bounds the evidence on a Board that anybody can create for free. A promised or certified payment is never
@@ -57,7 +58,8 @@ type Board struct {
 	settled  recordList // final, the oldest first
 	retired  recordList // promised or certified, and expired; the oldest first
 	remnants RemnantStore
-	unread   uint64 // the argument of RetainFrom, or 0
+	failures lru.BasicLRU[ID, struct{}] // evicted payments that had failed or expired
+	unread   uint64                     // the argument of RetainFrom, or 0
 
 	heads    map[signerKey]*Head
 	evidence map[common.Hash]*Evidence
@@ -94,6 +96,7 @@ func NewBoard(rules *Rules, limits BoardLimits) *Board {
 		strays:   make(map[strayKey][]vote),
 		strayLog: make(map[signerKey]*strayLog),
 		remnants: remnantMap{},
+		failures: lru.NewBasicLRU[ID, struct{}](maxFailures),
 		retired:  recordList{kind: byAge},
 		open:     recordList{kind: byAge},
 		kept:     recordList{kind: byAge},

@@ -276,8 +276,11 @@ func (b *Board) Unfunded(order []*Tx) bool {
 	})
 }
 
-// failed reports whether a stored payment has failed or expired, or is certain to.
+// failed reports whether a payment is known to have failed or expired, or is certain to.
 func (b *Board) failed(id ID) bool {
+	if b.failures.Contains(id) {
+		return true // even if it was stored again, without its outcome
+	}
 	rec, ok := b.records[id]
 	if !ok {
 		return false

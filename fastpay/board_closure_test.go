@@ -286,3 +286,30 @@ func TestLackListsTheMissingEvidence(t *testing.T) {
 	lack = w.Lack(tx.ID())
 	equal(t, "lacking of a whole closure", len(lack.IDs)+len(lack.Lanes), 0)
 }
+
+func TestEvictedFailuresStillMakePaymentsUnfunded(t *testing.T) {
+	n := newNetwork4(t)
+	m := newModel(n, 1_100, 10, 10, 10, 10)
+	w := newWatcher(m)
+	w.limits.Settled = 0
+	settled, expired := n.pay(t, 0, 1, 1), n.pay(t, 1, 0, 5, until(1_150))
+	failed, conflicted := n.pay(t, 2, 0, 20), n.pay(t, 3, 0, 5)
+	all := []*Tx{settled, expired, failed, conflicted}
+	for _, p := range all {
+		noError(t, w.AddQC(n.qc(t, p)))
+	}
+	w.follow(0)
+	w.ask()
+	noError(t, m.mine(60, includes(settled), includes(failed), burns(3)))
+	w.follow(1)
+	w.ask()
+	noError(t, m.mine(5))
+	w.follow(2)
+	equal(t, "stored payments", w.Len(), 0)
+	for _, p := range all {
+		equal(t, "unfunded by its parent", w.Unfunded([]*Tx{n.pay(t, 0, 3, 5, citing(p))}), p != settled)
+		equal(t, "unfunded by its predecessor", w.Unfunded([]*Tx{n.pay(t, 0, 3, 5, on(p))}), p != settled)
+	}
+	noError(t, w.AddQC(n.qc(t, failed)))
+	equal(t, "unfunded by a predecessor that was received again", w.Unfunded([]*Tx{n.pay(t, 2, 0, 1, on(failed))}), true)
+}

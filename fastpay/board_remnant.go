@@ -81,6 +81,9 @@ func (b *Board) RetainFrom(version uint64) { b.unread = version }
 
 const maxRetained = 1 << 20
 
+// maxFailures limits the ids of evicted payments that are kept for [Board.Unfunded].
+const maxFailures = 4_096
+
 // evictFinished evicts the oldest final and expired payments beyond the limits. It stops at one that has changed after a
 // version, so that readers of changes see its last stage, and at one whose remnant cannot be stored.
 func (b *Board) evictFinished(version uint64) {
@@ -89,6 +92,9 @@ func (b *Board) evictFinished(version uint64) {
 	}
 	evict := func(list *recordList, limit int) {
 		for list.len > limit && list.first.version <= version && b.keepRemnant(list.first) == nil {
+			if id := list.first.tx.id; b.failed(id) {
+				b.failures.Add(id, struct{}{})
+			}
 			b.remove(list.first)
 			b.dropped.Settled++
 		}

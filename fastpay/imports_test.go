@@ -47,7 +47,7 @@ func TestImportsAreTheAllowedOnes(t *testing.T) {
 	const geth = "github.com/ethereum/go-ethereum/"
 	allowed := map[string]bool{}
 	for _, path := range []string{
-		geth + "common", geth + "crypto", geth + "crypto/keccak", geth + "rlp", "github.com/holiman/uint256",
+		geth + "common", geth + "common/lru", geth + "crypto", geth + "crypto/keccak", geth + "rlp", "github.com/holiman/uint256",
 		"github.com/allegro-p2p/allegro/tempo/tx76",
 		"bytes", "cmp", "crypto/ecdsa", "crypto/ed25519", "crypto/sha256", "encoding/binary", "encoding/hex", "encoding/json",
 		"container/heap", "errors", "fmt", "io", "iter", "maps", "math", "math/big", "reflect", "slices", "sort", "strings", "sync", "sync/atomic", "weak",
