@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -34,10 +35,17 @@ func (c *Client) runRefresh(ctx context.Context) error {
 		if len(ids) == 0 {
 			continue
 		}
-		if err := c.replica.Refresh(ctx, c.node, ids); err != nil && ctx.Err() == nil {
+		err := c.replica.FetchLacking(ctx, c.node, func() fastpay.Lack { return r.unproved(ids) })
+		if err != nil && ctx.Err() == nil {
 			logger.Debugw("fetching votes failed", "payments", len(ids), "error", err)
 		}
 	}
+}
+
+// unproved selects the payments that still have no QC.
+func (r *refresher) unproved(ids []fastpay.ID) (lack fastpay.Lack) {
+	r.c.replica.Read(func(b *fastpay.Board) { lack.IDs = slices.DeleteFunc(slices.Clone(ids), b.Proved) })
+	return lack
 }
 
 // proofBlocks is for how many finalized blocks after its execution a payment's votes are still requested. A payment

@@ -280,22 +280,18 @@ func TestSearchesForMissingPayments(t *testing.T) {
 		}
 		require.NoError(t, board.AddCertificate(w.batch(done.ID()).Certificate(0)))
 	}))
-	from, parents := v.stillMissing([]missing{{done, 0}, {b, 3}, {a, 2}})
-	require.Equal(t, uint64(2), *from)
-	require.Equal(t, []fastpay.ID{parent.ID()}, parents)
-	from, _ = v.stillMissing([]missing{{done, 0}})
-	require.Nil(t, from)
+	lack := v.stillMissing([]missing{{done, 0}, {b, 3}, {a, 2}})
+	require.Equal(t, uint64(2), lack.Lanes[a.LaneID()])
+	require.Equal(t, []fastpay.ID{parent.ID()}, lack.IDs)
+	require.True(t, v.stillMissing([]missing{{done, 0}}).None())
 
 	require.NoError(t, v.replica.Update(func(board *fastpay.Board) {
 		require.NoError(t, board.AddTx(w.tx(0, 2, "")))
 	}))
-	from, _ = v.stillMissing([]missing{{a, 2}})
-	require.Equal(t, uint64(3), *from, "stored payments are not fetched")
+	require.Equal(t, uint64(3), v.stillMissing([]missing{{a, 2}}).Lanes[a.LaneID()], "stored payments are not fetched")
 	env := b.Envelope()
 	env.Seq, env.Prev = 7, b.ID()
 	next, err := w.rules.SignTx(env, w.key("payer", 0))
 	require.NoError(t, err)
-	from, parents = v.stillMissing([]missing{{next, 2}})
-	require.Nil(t, from, "its predecessor is stored")
-	require.Equal(t, []fastpay.ID{parent.ID()}, parents)
+	require.Equal(t, fastpay.Lack{IDs: []fastpay.ID{parent.ID()}}, v.stillMissing([]missing{{next, 2}}), "its predecessor is stored")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -232,8 +233,7 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 		case <-due:
 		}
 		for lane, absent := range waiting {
-			from, parents := v.stillMissing(absent)
-			if from == nil && len(parents) == 0 {
+			if lack := v.stillMissing(absent); lack.None() {
 				continue
 			}
 			if !limit.AllowN(v.cfg.Now(), 1) {
@@ -241,13 +241,7 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 				continue
 			}
 			g.Go(func() error {
-				var err error
-				if from != nil {
-					err = v.replica.FetchLane(ctx, v.node, lane, *from)
-				}
-				if len(parents) > 0 {
-					err = errors.Join(v.replica.Refresh(ctx, v.node, parents), err)
-				}
+				err := v.replica.FetchLacking(ctx, v.node, func() fastpay.Lack { return v.stillMissing(absent) })
 				if err != nil && ctx.Err() == nil {
 					logger.Debugw("fetching missing evidence", "lane", lane, "error", err)
 				}
@@ -259,11 +253,11 @@ func (v *Validator) runFetcher(ctx context.Context) error {
 }
 
 // stillMissing returns the data to fetch for those payments of one lane that still have no vote and no QC: the first
-// missing slot, and the parents without a QC. The slot is nil if their direct predecessors are stored. Those usually
+// missing slot, and the parents without a QC. It lists no slot if their direct predecessors are stored. Those usually
 // only wait for their own votes, and repair fetches any earlier gap.
-func (v *Validator) stillMissing(absent []missing) (from *uint64, parents []fastpay.ID) {
+func (v *Validator) stillMissing(absent []missing) (lack fastpay.Lack) {
 	v.replica.Read(func(b *fastpay.Board) {
-		var first, last uint64
+		first, last := uint64(math.MaxUint64), uint64(math.MaxUint64)
 		for _, m := range absent {
 			voted, certified := b.Voted(m.tx.ID(), v.engine.seats.of(m.tx.CommitteeID()).index), b.Proved(m.tx.ID())
 			if voted || certified {
@@ -271,20 +265,17 @@ func (v *Validator) stillMissing(absent []missing) (from *uint64, parents []fast
 			}
 			env := m.tx.Envelope()
 			if _, held := b.Tx(env.Prev); !held && env.Seq > m.from {
-				if from == nil {
-					from, first, last = new(uint64), m.from, env.Seq-1
-				}
 				first, last = min(first, m.from), min(last, env.Seq-1)
 			}
 			for _, id := range env.Parents {
-				if !b.Proved(id) && len(parents) < p2p.MaxSyncItems {
-					parents = append(parents, id)
+				if !b.Proved(id) && len(lack.IDs) < p2p.MaxSyncItems {
+					lack.IDs = append(lack.IDs, id)
 				}
 			}
 		}
-		if from != nil {
-			*from = b.FirstMissing(absent[0].tx.LaneID(), first, last)
+		if lane := absent[0].tx.LaneID(); first != math.MaxUint64 {
+			lack.Lanes = map[common.Hash]uint64{lane: b.FirstMissing(lane, first, last)}
 		}
 	})
-	return from, parents
+	return lack
 }

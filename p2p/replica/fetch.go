@@ -215,17 +215,21 @@ func (r *Replica) Refresh(ctx context.Context, network Network, ids []fastpay.ID
 // FetchLane fetches a lane's payments from every connected validator, starting at a slot.
 func (r *Replica) FetchLane(ctx context.Context, network Network, lane common.Hash, from uint64) error {
 	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
-		req := p2p.SyncRequest{Kind: p2p.SyncLane, Lane: lane, FromSeq: from, Limit: p2p.MaxSyncItems}
-		for range maxLanePages {
-			resp, err := r.fetch(ctx, network, peer, kindLane, req)
-			if err != nil || !resp.More || len(resp.Items) == 0 {
-				return err
-			}
-			// The response may contain only some payments of the last slot.
-			req.FromSeq = max(resp.Items[len(resp.Items)-1].Tx.Seq(), req.FromSeq+1)
-		}
-		return nil
+		return r.fetchLane(ctx, network, peer, lane, from)
 	})
+}
+
+func (r *Replica) fetchLane(ctx context.Context, network Network, peer p2p.PeerInfo, lane common.Hash, from uint64) error {
+	req := p2p.SyncRequest{Kind: p2p.SyncLane, Lane: lane, FromSeq: from, Limit: p2p.MaxSyncItems}
+	for range maxLanePages {
+		resp, err := r.fetch(ctx, network, peer, kindLane, req)
+		if err != nil || !resp.More || len(resp.Items) == 0 {
+			return err
+		}
+		// The response may contain only some payments of the last slot.
+		req.FromSeq = max(resp.Items[len(resp.Items)-1].Tx.Seq(), req.FromSeq+1)
+	}
+	return nil
 }
 
 // FetchAccount fetches an account's newest payments from every connected validator. A wallet that seems to lack funds
@@ -238,9 +242,13 @@ func (r *Replica) FetchAccount(ctx context.Context, network Network, account com
 	})
 }
 
+func greetedValidators(network Network) []p2p.PeerInfo {
+	return slices.DeleteFunc(Greeted(network), func(p p2p.PeerInfo) bool { return p.Member == nil })
+}
+
 // eachValidator calls ask for all connected validators, and waits until every call has returned or timed out.
 func eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
-	validators := slices.DeleteFunc(Greeted(network), func(p p2p.PeerInfo) bool { return p.Member == nil })
+	validators := greetedValidators(network)
 	return errors.Join(parallel(len(validators), func(i int) error {
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()

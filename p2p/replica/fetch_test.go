@@ -377,6 +377,52 @@ func TestRefreshAsksMembersAtOnce(t *testing.T) {
 	})
 }
 
+func TestLackingVotesAreFetchedFromAsFewValidatorsAsNecessary(t *testing.T) {
+	for _, tc := range []struct {
+		name     string
+		votes    [][]int // that each validator holds; nil for a silent one
+		requests int
+	}{
+		{"all hold the QC", [][]int{{0, 1, 2}, {0, 1, 2}, {0, 1, 2}, {0, 1, 2}}, 1},
+		{"each holds its own vote", [][]int{{0}, {1}, {2}, {3}}, 3},
+		{"the first is silent", [][]int{nil, {0, 1, 2}, {0, 1, 2}, {0, 1, 2}}, 2},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, n := newWorld(t), newFakeNet()
+				tx := w.tx(0, 0, "")
+				r, err := replica.New(replica.Config{Rules: w.rules, Limits: fastpay.DefaultBoardLimits(), Jitter: func() float64 { return 0 }})
+				require.NoError(t, err)
+				for i, signers := range tc.votes {
+					source := w.replica(nil)
+					add(t, source, tx)
+					for _, signer := range signers {
+						require.NoError(t, source.GossipBatch("peer", w.batch(signer, tx.ID())))
+					}
+					respond := serve(source)
+					if signers == nil {
+						respond = silent
+					}
+					n.join(p2p.PeerID(fmt.Sprint(i)), w.key(i), respond)
+				}
+				require.NoError(t, r.FetchLacking(t.Context(), n, func() (lack fastpay.Lack) {
+					if _, certified := holds(r, tx); !certified {
+						lack.IDs = []fastpay.ID{tx.ID()}
+					}
+					return lack
+				}))
+				_, certified := holds(r, tx)
+				require.True(t, certified)
+				requests := 0
+				for i := range tc.votes {
+					requests += len(n.requests(p2p.PeerID(fmt.Sprint(i))))
+				}
+				require.Equal(t, tc.requests, requests)
+			})
+		})
+	}
+}
+
 // A lane that does not fit into one response is fetched page by page.
 func TestLaneIsFetchedToItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -3,7 +3,6 @@ package replica
 import (
 	"bytes"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -193,47 +192,16 @@ func (r *Replica) takeMissing() (requests []fetchRequest, later bool) {
 }
 
 // fetchMissing queries connected peers until it has all payments of a request, and reports whether it does. It starts
-// with the validator that voted for them, which must have them. It queries the next peer when the previous one has
-// responded or is slow.
+// with the validator that voted for them, which must have them.
 func (r *Replica) fetchMissing(ctx context.Context, network Network, e fetchRequest) (found bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	ids, peers := e.ids, Greeted(network)
 	if i := slices.IndexFunc(peers, e.isVoter); i > 0 {
 		peers[0], peers[i] = peers[i], peers[0]
 	}
-	answers := make(chan error, len(peers))
-	var g sync.WaitGroup
-	defer func() {
-		cancel()
-		g.Wait()
-	}()
-	var errs []error
-	for open := 0; ; {
-		if ids = r.unknown(ids); len(ids) == 0 {
-			return true, nil
-		}
-		var hedge <-chan time.Time
-		if len(peers) > 0 {
-			peer, ask := peers[0], ids
-			peers = peers[1:]
-			g.Go(func() {
-				ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-				defer cancel()
-				answers <- r.fetchIDs(ctx, network, peer, kindWanted, ask)
-			})
-			open++
-			hedge = time.After(hedgeDelay)
-		}
-		if open == 0 {
-			return false, errors.Join(errs...)
-		}
-		select {
-		case err := <-answers:
-			open--
-			errs = append(errs, err)
-		case <-hedge:
-		}
-	}
+	return r.fetchInTurn(ctx, network, peers, kindWanted, func() fastpay.Lack {
+		ids = r.unknown(ids)
+		return fastpay.Lack{IDs: ids}
+	})
 }
 
 // unknown returns the ids that the Board does not hold.
