@@ -13,7 +13,7 @@ const (
 	// batchDivisor sets the batch size: the journal waits for half as many entries as there are pending payments.
 	// Few batches are then in flight at any rate, and a single payment does not wait at all.
 	batchDivisor = 2
-	// maxGather limits that wait.
+	// maxGather limits that wait while the CPUs are not saturated; see [wake.Lag].
 	maxGather = 8 * time.Millisecond
 )
 
@@ -24,6 +24,7 @@ type journal struct {
 	commit  func([]entry) error // syncs these entries, and everything else that was recorded
 	send    func([]*fastpay.Tx) // publishes durable payments
 	pending func() int          // counts the payments that wait for a quorum
+	lag     wake.Lag            // owned by the goroutine of write
 
 	mu      sync.Mutex // guards the fields below
 	waiting []entry
@@ -83,18 +84,20 @@ func (j *journal) write() {
 	}
 }
 
-// gather waits until the batch is large enough, or maxGather has passed.
+// gather waits until the batch is large enough, or the time limit has passed.
 func (j *journal) gather() {
 	enough := j.pending() / batchDivisor
 	if j.len() >= enough {
 		return
 	}
-	timer := time.NewTimer(maxGather)
+	due := time.Now().Add(j.lag.Stretch(maxGather))
+	timer := time.NewTimer(time.Until(due))
 	defer timer.Stop()
 	for j.len() < enough {
 		select {
 		case <-j.added:
 		case <-timer.C:
+			j.lag.Observe(due)
 			return
 		}
 	}

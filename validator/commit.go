@@ -17,7 +17,7 @@ const (
 	// proportion to the rate, by 4 ms for every 1,000 votes a second, and many votes share one sync and one signature. A single
 	// vote delays nothing.
 	votePace = 2 * time.Millisecond
-	// maxGather is the longest such delay.
+	// maxGather is the longest such delay while the CPUs are not saturated; see [wake.Lag].
 	maxGather = 32 * time.Millisecond
 )
 
@@ -26,6 +26,7 @@ const (
 // halts signing, so that other peers do not count on this validator.
 func (v *Validator) runCommitter(ctx context.Context) error {
 	failed := v.cfg.Store.Broken()
+	var lag wake.Lag
 	for {
 		var batch []*fastpay.Promise
 		select {
@@ -58,10 +59,12 @@ func (v *Validator) runCommitter(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
-		if gather := min(time.Duration(math.Sqrt(float64(len(batch)))*float64(votePace)), maxGather) - took; len(batch) > 1 && gather > 0 {
+		if gather := lag.Stretch(min(time.Duration(math.Sqrt(float64(len(batch)))*float64(votePace)), maxGather)) - took; len(batch) > 1 && gather > 0 {
+			due := time.Now().Add(gather)
 			if err := wake.Sleep(ctx, gather); err != nil {
 				return err
 			}
+			lag.Observe(due)
 		}
 	}
 }

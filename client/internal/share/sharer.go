@@ -45,8 +45,10 @@ type Sharer struct {
 	due     wake.Signal // requests may be overdue
 	answers chan answer
 
-	mu        sync.Mutex               // guards requested
+	mu        sync.Mutex               // guards the fields below
 	requested map[fastpay.ID]time.Time // when each was first requested
+	nextCheck time.Time
+	lag       wake.Lag // a busy payee may have the votes in its own queue
 
 	// The goroutine of Run owns these.
 	chains map[generation]*unsharedChain
@@ -89,11 +91,17 @@ func (s *Sharer) Share(id fastpay.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.requested) == 0 {
-		time.AfterFunc(minVoteDelay, s.due.Notify)
+		s.scheduleCheck()
 	}
 	if _, known := s.requested[id]; !known {
 		s.requested[id] = time.Now()
 	}
+}
+
+// scheduleCheck sets the timer for the next search for overdue requests. The caller holds mu.
+func (s *Sharer) scheduleCheck() {
+	s.nextCheck = time.Now().Add(minVoteDelay)
+	time.AfterFunc(minVoteDelay, s.due.Notify)
 }
 
 // Run works until ctx ends or the store fails.
@@ -133,15 +141,16 @@ func (s *Sharer) Run(ctx context.Context, network Network) error {
 func (s *Sharer) overdue() (ids []fastpay.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.lag.Observe(s.nextCheck)
 	now := time.Now()
 	for id, since := range s.requested {
-		if waited := now.Sub(since); waited >= minVoteDelay && waited >= min(s.replica.QuorumTime(id), maxVoteDelay) {
+		if waited := now.Sub(since); waited >= s.lag.Stretch(minVoteDelay) && waited >= min(s.lag.Stretch(s.replica.QuorumTime(id)), maxVoteDelay) {
 			ids = append(ids, id)
 			delete(s.requested, id)
 		}
 	}
 	if len(s.requested) > 0 {
-		time.AfterFunc(minVoteDelay, s.due.Notify)
+		s.scheduleCheck()
 	}
 	return ids
 }

@@ -27,6 +27,10 @@ const (
 	// messages a second the cache holds 240,000 ids of 20 bytes.
 	SeenTTL = 120 * time.Second
 
+	// announceSize is the size from which a receiver sends IDONTWANT to its mesh. That costs each mesh peer about as much
+	// as a duplicate of this size, and most messages are not forwarded at all.
+	announceSize = 32 << 10
+
 	// MaxRPCSize fits the largest payload and its framing.
 	MaxRPCSize = fastpay.MaxMessageSize + 4<<10
 
@@ -54,6 +58,7 @@ func Params(n int) pubsub.GossipSubParams {
 	p.HeartbeatInitialDelay = firstHeartbeat
 	p.HistoryLength = History
 	p.HistoryGossip = HistoryGossip
+	p.IDontWantMessageThreshold = announceSize
 	return p
 }
 
