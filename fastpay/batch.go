@@ -134,9 +134,14 @@ func (b *Batch) Signer() int { return b.signer }
 func (b *Batch) IDs() []ID { return b.ids }
 
 // Encode returns the canonical bytes.
-func (b *Batch) Encode() []byte {
-	size := 33 + int(rlp.ListSize(33*uint64(len(b.ids)))) + 66 + rlp.IntSize(uint64(b.signer))
-	out := appendList(make([]byte, 0, size+4), size)
+func (b *Batch) Encode() []byte { return b.appendTo(make([]byte, 0, listSize(b.contentSize()))) }
+
+func (b *Batch) contentSize() int {
+	return 33 + rlp.IntSize(uint64(b.signer)) + listSize(33*len(b.ids)) + 66
+}
+
+func (b *Batch) appendTo(dst []byte) []byte {
+	out := appendList(dst, b.contentSize())
 	out = rlp.AppendUint64(appendString(out, b.committee.id[:]), uint64(b.signer))
 	return appendString(appendHashes(out, b.ids), b.signature[:])
 }

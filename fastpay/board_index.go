@@ -27,6 +27,16 @@ func (x *versionIndex) push(version uint64, rec *record) {
 	x.len++
 }
 
+// move moves a record from a version to one above all others.
+func (x *versionIndex) move(from, to uint64, rec *record) {
+	if last := &x.entries[len(x.entries)-1]; last.version == from {
+		last.version = to
+		return
+	}
+	x.remove(from)
+	x.push(to, rec)
+}
+
 // remove removes the record at a version.
 func (x *versionIndex) remove(version uint64) {
 	x.after(version - 1)[0].rec = nil
@@ -39,9 +49,15 @@ func (x *versionIndex) remove(version uint64) {
 	}
 }
 
-// after returns the entries above a version, including removed ones.
+// after returns the entries above a version, including removed ones. It searches from the end, because most callers need
+// recent versions, and old entries are not in the CPU's cache.
 func (x *versionIndex) after(version uint64) []indexEntry {
-	return x.entries[sort.Search(len(x.entries), func(i int) bool { return x.entries[i].version > version }):]
+	n := 4
+	for n < len(x.entries) && x.entries[len(x.entries)-n].version > version {
+		n *= 4
+	}
+	tail := x.entries[max(len(x.entries)-n, 0):]
+	return tail[sort.Search(len(tail), func(i int) bool { return tail[i].version > version }):]
 }
 
 // newest returns up to max payments at or below a version, the highest first.
@@ -156,10 +172,11 @@ func (b *Board) Bucket(bucket byte) []ID {
 func (b *Board) markChanged(rec *record) {
 	b.version++
 	for _, x := range b.indexesOf(rec) {
-		if rec.version != 0 {
-			x.remove(rec.version)
+		if rec.version == 0 {
+			x.push(b.version, rec)
+		} else {
+			x.move(rec.version, b.version, rec)
 		}
-		x.push(b.version, rec)
 	}
 	rec.version = b.version
 }

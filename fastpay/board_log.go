@@ -27,12 +27,16 @@ const (
 	entryExtendedOutcome byte = 8 // the same, with refused transfers, an out-of-gas flag and a vault fee
 )
 
+func appendEntryHeader(log []byte, kind byte, size int) []byte {
+	return binary.AppendUvarint(append(log, kind), uint64(size))
+}
+
 func appendEntry(log []byte, kind byte, parts ...[]byte) []byte {
 	n := 0
 	for _, p := range parts {
 		n += len(p)
 	}
-	log = binary.AppendUvarint(append(log, kind), uint64(n))
+	log = appendEntryHeader(log, kind, n)
 	for _, p := range parts {
 		log = append(log, p...)
 	}
@@ -40,7 +44,7 @@ func appendEntry(log []byte, kind byte, parts ...[]byte) []byte {
 }
 
 func appendTx(log []byte, tx *Tx) []byte {
-	return tx.appendTo(binary.AppendUvarint(append(log, entryTx), uint64(tx.Size())))
+	return tx.AppendTo(appendEntryHeader(log, entryTx, tx.Size()))
 }
 
 // KeepLog makes the Board log all evidence that it stores from now on. See [Board.TakeLog].
@@ -66,9 +70,9 @@ func (b *Board) logBallot(from ballot) {
 func appendBallot(log []byte, from ballot) []byte {
 	switch from := from.(type) {
 	case *Batch:
-		return appendEntry(log, entryBatch, from.Encode())
+		return from.appendTo(appendEntryHeader(log, entryBatch, listSize(from.contentSize())))
 	case *Excerpt:
-		return appendEntry(log, entryExcerpt, from.Encode())
+		return from.appendTo(appendEntryHeader(log, entryExcerpt, listSize(from.contentSize())))
 	case *Certificate:
 		return appendEntry(log, entryCertificate, from.committee.id[:], from.id[:], from.Encode())
 	}

@@ -36,18 +36,22 @@ func (b *Batch) Excerpt(indexes []int) *Excerpt {
 
 // Encode returns the RLP list [committee_id32, signer_index, count, indexes, ids, proof, signature64]. Each index takes
 // two bytes, and each id or proof hash 32.
-func (x *Excerpt) Encode() []byte {
-	indexes := make([]byte, 0, 2*len(x.indexes))
-	for _, p := range x.indexes {
-		indexes = binary.BigEndian.AppendUint16(indexes, p)
-	}
-	// A string of hashes has a header of the same length as a list's.
-	size := 33 + rlp.IntSize(uint64(x.signer)) + rlp.IntSize(uint64(x.count)) + int(rlp.BytesSize(indexes)) +
+func (x *Excerpt) Encode() []byte { return x.appendTo(make([]byte, 0, listSize(x.contentSize()))) }
+
+func (x *Excerpt) contentSize() int {
+	// A string of an even length has a header of the same length as a list's.
+	return 33 + rlp.IntSize(uint64(x.signer)) + rlp.IntSize(uint64(x.count)) + listSize(2*len(x.indexes)) +
 		listSize(32*len(x.ids)) + listSize(32*len(x.proof)) + 66
-	b := appendString(appendList(make([]byte, 0, listSize(size)), size), x.committee.id[:])
+}
+
+func (x *Excerpt) appendTo(dst []byte) []byte {
+	b := appendString(appendList(dst, x.contentSize()), x.committee.id[:])
 	b = rlp.AppendUint64(rlp.AppendUint64(b, uint64(x.signer)), uint64(x.count))
-	b = appendHashString(appendHashString(appendString(b, indexes), x.ids), x.proof)
-	return appendString(b, x.signature[:])
+	b = appendStringHeader(b, 2*len(x.indexes))
+	for _, i := range x.indexes {
+		b = binary.BigEndian.AppendUint16(b, i)
+	}
+	return appendString(appendHashString(appendHashString(b, x.ids), x.proof), x.signature[:])
 }
 
 // ParseExcerpt decodes and verifies an excerpt.

@@ -175,7 +175,7 @@ func (q *QC) sizes() (content, certificates int) {
 func (q *QC) appendTo(dst []byte) []byte {
 	content, certificates := q.sizes()
 	dst = appendList(slices.Grow(dst, listSize(content)), content)
-	dst = appendList(q.tx.appendTo(appendString(dst, q.committee.id[:])), certificates)
+	dst = appendList(q.tx.AppendTo(appendString(dst, q.committee.id[:])), certificates)
 	for _, c := range q.certificates {
 		dst = c.body.appendTo(dst)
 	}

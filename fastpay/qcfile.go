@@ -100,7 +100,8 @@ func hexOf(b []byte) string {
 
 // File returns the QC in its file format.
 func (q *QC) File() QCFile {
-	return QCFile{QCFileSchema, q.tx.id.Hex(), hexOf(q.Encode()), q.View()}
+	var buf [2048]byte // enough for a small committee
+	return QCFile{QCFileSchema, q.tx.id.Hex(), hexOf(q.appendTo(buf[:0])), q.View()}
 }
 
 // FormatQC is [QC.File] for the canonical bytes of one of the committee's QCs. It verifies no signature, so it is only for

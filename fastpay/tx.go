@@ -212,9 +212,10 @@ func (t *Tx) HasEscapes() bool { return tx76.HasEscapes(t.signature) }
 
 // Encode returns the canonical bytes `[envelope, signature]`. They are computed on each call, because storing them
 // would take a sixth of a payment's memory.
-func (t *Tx) Encode() []byte { return t.appendTo(nil) }
+func (t *Tx) Encode() []byte { return t.AppendTo(nil) }
 
-func (t *Tx) appendTo(dst []byte) []byte {
+// AppendTo appends the bytes of [Tx.Encode] to dst.
+func (t *Tx) AppendTo(dst []byte) []byte {
 	body := txBody{t.env, t.signature}
 	return body.appendTo(dst)
 }
@@ -298,7 +299,7 @@ func (p Payment) parentsSize() (size int) {
 
 func (p Payment) appendTo(dst []byte) []byte {
 	parents := p.parentsSize()
-	dst = p.Tx.appendTo(appendList(dst, p.Tx.Size()+listSize(parents)))
+	dst = p.Tx.AppendTo(appendList(dst, p.Tx.Size()+listSize(parents)))
 	dst = appendList(dst, parents)
 	for _, qc := range p.Parents {
 		dst = qc.appendTo(dst)

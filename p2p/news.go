@@ -8,6 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
+	pool "github.com/libp2p/go-buffer-pool"
 )
 
 // NewsSink is the [Sink] of a wallet. A client with such a sink does not receive payments and votes by gossip. Instead,
@@ -73,27 +74,31 @@ type refusalBody struct {
 	Further   extensionFields `rlp:"tail"`
 }
 
-// newsParts holds the encoded parts of a message to a wallet.
+// newsParts holds the parts of a message to a wallet.
 type newsParts struct {
-	payments [][]byte
+	payments []*fastpay.Tx
 	votes    [][]byte
 	refusals []*Refusal
 	missed   uint64
 	accounts uint64
 }
 
-// frame returns the message with its length prefix.
+// frame returns the message with its length prefix, in a buffer that the caller may return to the pool.
 func (p *newsParts) frame() []byte {
 	w := rlp.NewEncoderBuffer(nil)
 	all := w.List()
-	for _, values := range [][][]byte{p.payments, p.votes} {
-		list := w.List()
-		for _, v := range values {
-			_, _ = w.Write(v) // writing to a buffer cannot fail
-		}
-		w.ListEnd(list)
-	}
 	list := w.List()
+	var scratch [512]byte
+	for _, tx := range p.payments {
+		_, _ = w.Write(tx.AppendTo(scratch[:0])) // writing to a buffer cannot fail
+	}
+	w.ListEnd(list)
+	list = w.List()
+	for _, excerpt := range p.votes {
+		_, _ = w.Write(excerpt)
+	}
+	w.ListEnd(list)
+	list = w.List()
 	for _, r := range p.refusals {
 		body := newRejectBody(&r.Reject)
 		_, _ = w.Write(wire.Encode(&refusalBody{ID: r.Tx.ID(), Code: body.Code, Text: body.Text, Retryable: body.Retryable}))
@@ -102,7 +107,7 @@ func (p *newsParts) frame() []byte {
 	w.WriteUint64(p.missed)
 	w.WriteUint64(p.accounts)
 	w.ListEnd(all)
-	frame := w.AppendToBytes(make([]byte, wire.HeaderSize, wire.HeaderSize+w.Size()))
+	frame := w.AppendToBytes(pool.Get(wire.HeaderSize + w.Size())[:wire.HeaderSize])
 	_ = w.Flush() // returns the buffer to its pool
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-wire.HeaderSize))
 	return frame

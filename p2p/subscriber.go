@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
+	pool "github.com/libp2p/go-buffer-pool"
 )
 
 // subscriber is a wallet that has subscribed to accounts at this node, with its queue of updates. It is safe for
@@ -135,9 +136,11 @@ func (w *subscriber) write(ctx context.Context, to io.Writer) error {
 			return ctx.Err()
 		}
 		for parts, ok := w.take(); ok; parts, ok = w.take() {
-			if _, err := to.Write(parts.frame()); err != nil {
+			frame := parts.frame()
+			if _, err := to.Write(frame); err != nil {
 				return err
 			}
+			pool.Put(frame)
 		}
 	}
 }
@@ -166,7 +169,7 @@ func (w *subscriber) take() (*newsParts, bool) {
 	for i := range taken {
 		switch t := &taken[i]; {
 		case t.tx != nil:
-			p.payments = append(p.payments, t.tx.Encode())
+			p.payments = append(p.payments, t.tx)
 		case t.votes != nil:
 			p.votes = append(p.votes, t.votes.Encode())
 		default:

@@ -63,6 +63,6 @@ func TestEscapedSignatureIsPushedOnlyOnRequest(t *testing.T) {
 		f.sendVotes(w.BatchOf(0, txs...), txs, false)
 		parts, _ := shop.take()
 		require.Len(t, parts.payments, want)
-		require.Equal(t, plain.Encode(), parts.payments[0])
+		require.Equal(t, plain.Encode(), parts.payments[0].Encode())
 	}
 }

@@ -149,7 +149,7 @@ func (e *engine) failWaitingFor(id fastpay.ID, reason error) {
 
 // drain returns the first request and the queued ones, up to a full batch.
 func (e *engine) drain(first request) []request {
-	reqs := []request{first}
+	reqs := append(make([]request, 0, min(1+len(e.requests), fastpay.MaxBatch)), first)
 	for len(reqs) < fastpay.MaxBatch {
 		select {
 		case req := <-e.requests:

@@ -224,7 +224,7 @@ func (p *history) restore(r *Replica, i fastpay.Item, t *stepLog) {
 // replay adds an entry's steps to a step log.
 func (e *historyEntry) replay(r *Replica, t *stepLog) {
 	for _, s := range e.Steps {
-		if s.Kind >= uint64(len(stepKinds)) || !stepKinds[s.Kind].Holds(t.stage) {
+		if s.Kind >= uint64(len(stepKinds)) || s.Signer >= fastpay.MaxMembers || !stepKinds[s.Kind].Holds(t.stage) {
 			continue
 		}
 		at := r.storedTick(s.At)
@@ -248,17 +248,17 @@ func (r *Replica) storedTick(micros uint64) tick {
 	}
 }
 
-// entry returns the stored form of a payment.
-func (r *Replica) entry(tx *fastpay.Tx, t *stepLog) *historyEntry {
+// fill sets e to the stored form of a payment, and returns e.
+func (e *historyEntry) fill(r *Replica, tx *fastpay.Tx, t *stepLog) *historyEntry {
 	stored := func(t tick) uint64 {
 		if t == 0 {
 			return 0
 		}
 		return uint64(r.timeOf(t).UnixMicro())
 	}
-	e := &historyEntry{ID: tx.ID(), Payer: tx.Sender(), Payee: tx.Recipient(), Next: stored(t.next), Steps: make([]historyStep, len(t.steps))}
-	for n, s := range t.steps {
-		e.Steps[n] = historyStep{stored(s.at), uint64(s.height), uint64(s.signer), uint64(s.kind)}
+	*e = historyEntry{ID: tx.ID(), Payer: tx.Sender(), Payee: tx.Recipient(), Next: stored(t.next), Steps: slices.Grow(e.Steps[:0], len(t.steps))}
+	for _, s := range t.steps {
+		e.Steps = append(e.Steps, historyStep{stored(s.at), uint64(s.height), uint64(s.signer), uint64(s.kind)})
 	}
 	return e
 }
@@ -274,12 +274,16 @@ type eviction struct {
 // the Board's lock.
 func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	clear(p.reserved) // the previous save has been applied
+	var entry historyEntry
 	for _, i := range p.changed {
 		t := i.Note().(*stepLog)
 		t.unsaved = false
 		if _, held := r.board.Item(i.ID()); held {
 			p.reserved[t.position] = struct{}{}
-			err = errors.Join(err, p.put(w, t.position, r.entry(i.Tx(), t)))
+			err = errors.Join(err, p.put(w, t.position, entry.fill(r, i.Tx(), t)))
+			if !t.indexed {
+				t.indexed, err = true, errors.Join(err, putPosition(w, i.ID(), t.position))
+			}
 		}
 	}
 	for _, g := range p.evicted {
@@ -288,7 +292,7 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 			if t.position == 0 {
 				continue
 			}
-			l.position, l.entry = t.position, r.entry(g.Tx(), t)
+			l.position, l.entry = t.position, new(historyEntry).fill(r, g.Tx(), t)
 		} else if !p.owns(g.Tx()) {
 			continue
 		}
@@ -304,7 +308,11 @@ func (p *history) put(w *Write, position uint64, e *historyEntry) error {
 	if err != nil {
 		return fmt.Errorf("encoding the history entry of payment %s: %w", e.ID, err)
 	}
-	return errors.Join(w.Set(historyKey(position), value), w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position)))
+	return w.Set(historyKey(position), value)
+}
+
+func putPosition(w *Write, id fastpay.ID, position uint64) error {
+	return w.Set(positionKey(id), binary.BigEndian.AppendUint64(nil, position))
 }
 
 // saveEvicted adds evicted payments to w. Final and expired payments are stored permanently with their evidence. The
@@ -328,7 +336,7 @@ func (p *history) saveEvicted(w *Write, left []eviction) error {
 			}
 		}
 		l.entry.Evicted = &evictedEvidence{l.AppendLog(nil), string(stage), string(evidence.Cause), evidence.Parent}
-		if err := p.put(w, l.position, l.entry); err != nil {
+		if err := errors.Join(p.put(w, l.position, l.entry), putPosition(w, l.entry.ID, l.position)); err != nil {
 			return err
 		}
 	}

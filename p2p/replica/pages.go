@@ -148,7 +148,7 @@ func (r *Replica) save(more *Write, sync bool) error {
 	p.spare = log
 	if more.Empty() && !sync {
 		p.mu.Unlock()
-		return err
+		return errors.Join(err, more.batch.Close()) // returns its buffer to Pebble's pool
 	}
 	if err == nil {
 		err = p.store.apply(more, sync)

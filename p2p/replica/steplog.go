@@ -23,6 +23,7 @@ type stepLog struct {
 	awaiting  bool // the first block after the QC has not been seen
 	gossiped  bool // it has arrived by gossip and been forwarded
 	unsaved   bool // it has changed since it was written to the history
+	indexed   bool // its position has been written to the history
 	returned  bool // it was evicted and added again
 	archived  bool // it has returned, and only the history has its final outcome
 }
@@ -166,11 +167,8 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	if r.history != nil {
 		r.history.touch(r, i, t, now)
 	}
-	for n := 0; t.votes < i.Votes() && n < i.Votes(); n++ {
-		if signer := i.Voter(n); r.step(i, t, step{at, uint32(height), int16(signer), kindOf(EventVote)}) {
-			t.votes++
-			r.metrics.vote(signer)
-		}
+	if t.votes < i.Votes() {
+		r.observeVotes(i, t, step{at, uint32(height), 0, kindOf(EventVote)})
 	}
 	for signer, reject := range i.Rejects() {
 		t.noteRefusal(signer, reject, at)
@@ -193,7 +191,9 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		}
 	}
 	stage := i.Stage()
-	r.trackBacklog(i.Tx(), stage, now)
+	if i.Proved() && (stage != t.stage || t.returned) {
+		r.trackBacklog(i.Tx(), stage, now)
+	}
 	if stage == t.stage {
 		return
 	}
@@ -208,6 +208,22 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	}
 	if r.waiters[i.ID()] != nil {
 		r.notifyWaiters(i.ID(), stage)
+	}
+}
+
+// observeVotes adds a step like vote for each of a payment's new votes.
+func (r *Replica) observeVotes(i fastpay.Item, t *stepLog, vote step) {
+	var recorded [fastpay.MaxMembers]bool
+	for _, s := range t.steps {
+		if s.kind == vote.kind {
+			recorded[s.signer] = true
+		}
+	}
+	for n := range i.Votes() {
+		if vote.signer = int16(i.Voter(n)); !recorded[vote.signer] && r.step(i, t, vote) {
+			t.votes++
+			r.metrics.vote(int(vote.signer))
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/ethereum/go-ethereum/rlp"
+	pool "github.com/libp2p/go-buffer-pool"
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
@@ -23,7 +24,8 @@ func WriteFrame(w io.Writer, payload []byte, limit int) error {
 	if len(payload) == 0 || len(payload) > limit {
 		return fmt.Errorf("frame has %d bytes, must have 1 to %d", len(payload), limit)
 	}
-	frame := make([]byte, HeaderSize+len(payload))
+	frame := pool.Get(HeaderSize + len(payload))
+	defer pool.Put(frame)
 	binary.BigEndian.PutUint32(frame, uint32(len(payload)))
 	copy(frame[HeaderSize:], payload)
 	_, err := w.Write(frame)

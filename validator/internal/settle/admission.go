@@ -201,10 +201,11 @@ func (a *admission) follow(b *fastpay.Board) {
 // payment gets a reservation even if no funds are left, because it is always sponsored and further votes must allow for
 // that.
 func (a *admission) apply(i fastpay.Item) (included uint64) {
-	stage, r := i.Stage(), a.reservations[i.ID()]
+	stage := i.Stage()
 	if stage == fastpay.StageUnknown || stage == fastpay.StageAccepted {
 		return 0
 	}
+	r := a.reservations[i.ID()]
 	if r != nil && !r.included && stage.Executed() {
 		included = r.gas
 	}

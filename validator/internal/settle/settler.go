@@ -176,15 +176,15 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 		var certified []*fastpay.Tx
 		oldest := uint64(math.MaxUint64)
 		b.Changes(s.cursor, func(i fastpay.Item) {
-			switch stage, u := i.Stage(), s.open[i.ID()]; stage {
+			switch stage := i.Stage(); stage {
 			case fastpay.StageCertified, fastpay.StageQueuedOnchain:
-				if u == nil {
+				if u := s.open[i.ID()]; u == nil {
 					certified = append(certified, i.Tx())
 				}
 			case fastpay.StageUnknown, fastpay.StageAccepted:
 				// If the payment is open, a later payment's QC certifies it.
 			default:
-				if u != nil {
+				if u := s.open[i.ID()]; u != nil {
 					s.dequeue(u)
 					delete(s.open, i.ID())
 					if stage.Executed() {
