@@ -120,6 +120,19 @@ func (r *committeeTopics) subscribesToAny(p PeerID) bool {
 	return false
 }
 
+// hasSubscriberExcept reports whether a topic has a subscriber that is not in signers. Its cost does not grow with the
+// number of wallets.
+func (r *committeeTopics) hasSubscriberExcept(kind gossip.Kind, signers map[PeerID]int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for id := range r.subscribers[kind] {
+		if _, member := signers[id]; !member {
+			return true
+		}
+	}
+	return false
+}
+
 func (r *committeeTopics) subscribersOf(kind gossip.Kind) []PeerID {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -35,12 +35,7 @@ func (n *Node) updateReach(r *committeeTopics) {
 	r.reach.members.Store(int64(reached))
 	r.reach.signers.Store(&signers)
 	for kind := range gossip.Kind(gossip.Kinds) {
-		only := true
-		for _, id := range r.subscribersOf(kind) {
-			_, member := signers[id]
-			only = only && member
-		}
-		r.reach.membersOnly[kind].Store(only)
+		r.reach.membersOnly[kind].Store(!r.hasSubscriberExcept(kind, signers))
 	}
 }
 

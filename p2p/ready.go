@@ -151,7 +151,7 @@ func (n *Node) Readiness(committeeID common.Hash) Readiness {
 			continue
 		}
 		name := gossip.TopicName(committeeID, kind)
-		if !n.gossip.wallet && len(topics.subscribersOf(kind)) > 0 && !n.gossip.tracer.Meshed(name) {
+		if !n.gossip.wallet && topics.hasSubscriberExcept(kind, nil) && !n.gossip.tracer.Meshed(name) {
 			r.Waiting = append(r.Waiting, "no peer in the mesh of topic "+kind.String())
 		}
 	}
