@@ -118,9 +118,11 @@ func (c *Chain) storeOutcomes(outcomes []tx76.Outcome) {
 	if c.opts.Outcomes == nil {
 		return
 	}
-	whole, skip := outcomes, func(o tx76.Outcome) bool { return !cacheable(&o) }
-	if slices.ContainsFunc(outcomes, skip) {
-		whole = slices.DeleteFunc(slices.Clone(outcomes), skip)
+	whole := make([]tx76.Outcome, 0, len(outcomes))
+	for i := range outcomes {
+		if o := &outcomes[i]; cacheable(o) {
+			whole = append(whole, *o)
+		}
 	}
 	if len(whole) == 0 {
 		return

@@ -281,9 +281,6 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 		if _, held := r.board.Item(i.ID()); held {
 			p.reserved[t.position] = struct{}{}
 			err = errors.Join(err, p.put(w, t.position, entry.fill(r, i.Tx(), t)))
-			if !t.indexed {
-				t.indexed, err = true, errors.Join(err, putPosition(w, i.ID(), t.position))
-			}
 		}
 	}
 	for _, g := range p.evicted {
@@ -308,11 +305,7 @@ func (p *history) put(w *Write, position uint64, e *historyEntry) error {
 	if err != nil {
 		return fmt.Errorf("encoding the history entry of payment %s: %w", e.ID, err)
 	}
-	return w.Set(historyKey(position), value)
-}
-
-func putPosition(w *Write, id fastpay.ID, position uint64) error {
-	return w.Set(positionKey(id), binary.BigEndian.AppendUint64(nil, position))
+	return errors.Join(w.Set(historyKey(position), value), w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position)))
 }
 
 // saveEvicted adds evicted payments to w. Final and expired payments are stored permanently with their evidence. The
@@ -336,7 +329,7 @@ func (p *history) saveEvicted(w *Write, left []eviction) error {
 			}
 		}
 		l.entry.Evicted = &evictedEvidence{l.AppendLog(nil), string(stage), string(evidence.Cause), evidence.Parent}
-		if err := errors.Join(p.put(w, l.position, l.entry), putPosition(w, l.entry.ID, l.position)); err != nil {
+		if err := p.put(w, l.position, l.entry); err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,6 @@ type stepLog struct {
 	awaiting  bool // the first block after the QC has not been seen
 	gossiped  bool // it has arrived by gossip and been forwarded
 	unsaved   bool // it has changed since it was written to the history
-	indexed   bool // its position has been written to the history
 	returned  bool // it was evicted and added again
 	archived  bool // it has returned, and only the history has its final outcome
 }
@@ -191,9 +190,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		}
 	}
 	stage := i.Stage()
-	if i.Proved() && (stage != t.stage || t.returned) {
-		r.trackBacklog(i.Tx(), stage, now)
-	}
+	r.trackBacklog(i.Tx(), stage, now)
 	if stage == t.stage {
 		return
 	}
