@@ -96,7 +96,7 @@ func (p *Planner) Follow(block fastpay.Block, step tx76.Progress, seen time.Time
 		p.next.block, p.next.seen = block, seen
 		p.next.step.Add(step)
 	}
-	if len(p.next.step.Touched) > fastpay.MaxSnapshot {
+	if s := &p.next.step; max(len(s.Touched), len(s.Balances), len(s.Outcomes)) > fastpay.MaxSnapshot {
 		p.next.step, p.next.forget = tx76.Progress{}, true
 	}
 	p.firstPin.Do(func() { close(p.pinned) })

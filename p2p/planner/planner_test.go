@@ -333,3 +333,16 @@ func TestAMissingCapabilityIsNamed(t *testing.T) {
 	_, err = turn.Funds(t.Context(), alice, asset)
 	require.ErrorIs(t, err, w.Err())
 }
+
+// A peer that plans no payments never takes a turn, and a few busy accounts can cause any number of outcomes.
+func TestIdlePlannerRetainsBoundedProgress(t *testing.T) {
+	const half = fastpay.MaxSnapshot/2 + 1
+	for _, step := range []tx76.Progress{{Outcomes: make([]tx76.Outcome, half)}, {Balances: make([]tx76.BalanceChange, half)}} {
+		w := newWorld(t)
+		w.Follow(fastpay.Block{Number: 1}, step, w.cfg.Now())
+		require.False(t, w.next.forget)
+		w.Follow(fastpay.Block{Number: 2}, step, w.cfg.Now())
+		require.True(t, w.next.forget)
+		require.Zero(t, len(w.next.step.Outcomes)+len(w.next.step.Balances))
+	}
+}
