@@ -274,15 +274,6 @@ type eviction struct {
 // the Board's lock.
 func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	clear(p.reserved) // the previous save has been applied
-	var entry historyEntry
-	for _, i := range p.changed {
-		t := i.Note().(*stepLog)
-		t.unsaved = false
-		if _, held := r.board.Item(i.ID()); held {
-			p.reserved[t.position] = struct{}{}
-			err = errors.Join(err, p.put(w, t.position, entry.fill(r, i.Tx(), t)))
-		}
-	}
 	for _, g := range p.evicted {
 		l := eviction{Gone: g}
 		if t, _ := g.Note().(*stepLog); t != nil && t != unloaded {
@@ -293,7 +284,21 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 		} else if !p.owns(g.Tx()) {
 			continue
 		}
+		if stage, _ := g.Stage(); stage == "" { // it had no quorum, and anyone can create such payments for free
+			err = errors.Join(err, w.Delete(historyKey(l.position)), w.Delete(positionKey(g.Tx().ID())))
+			continue
+		}
 		left = append(left, l)
+	}
+	// These writes follow the deletions, because an evicted payment may have arrived again, with a new step log.
+	var entry historyEntry
+	for _, i := range p.changed {
+		t := i.Note().(*stepLog)
+		t.unsaved = false
+		if current, held := r.board.Item(i.ID()); held && current.Note() == t {
+			p.reserved[t.position] = struct{}{}
+			err = errors.Join(err, p.put(w, t.position, entry.fill(r, i.Tx(), t)))
+		}
 	}
 	clear(p.changed)
 	p.changed, p.evicted = p.changed[:0], nil
@@ -308,17 +313,10 @@ func (p *history) put(w *Write, position uint64, e *historyEntry) error {
 	return errors.Join(w.Set(historyKey(position), value), w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position)))
 }
 
-// saveEvicted adds evicted payments to w. Final and expired payments are stored permanently with their evidence. The
-// others are deleted, because they had no quorum and anyone can create them for free.
+// saveEvicted adds evicted payments that are final or have expired to w. They are stored permanently with their evidence.
 func (p *history) saveEvicted(w *Write, left []eviction) error {
 	for _, l := range left {
 		stage, evidence := l.Stage()
-		if stage == "" {
-			if err := errors.Join(w.Delete(historyKey(l.position)), w.Delete(positionKey(l.Tx().ID()))); err != nil {
-				return err
-			}
-			continue
-		}
 		if l.entry == nil {
 			var err error
 			if l.entry, l.position, err = p.entryOf(l.Tx().ID()); err != nil {

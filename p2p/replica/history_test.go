@@ -235,6 +235,30 @@ func TestWalletKeepsEvictedPayments(t *testing.T) {
 	})
 }
 
+func TestPaymentThatReturnsBeforeASaveKeepsOneHistoryEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := fastpay.DefaultBoardLimits()
+		limits.Open = 1
+		a := newWallet(newWorld(t), limits)
+		a.block()
+		tx := a.made(1, 0)
+		add(t, a.Replica, tx)
+		require.NoError(t, a.Update(func(b *fastpay.Board) {
+			require.NoError(t, b.AddTx(a.made(2, 0)))
+			_, held := b.Tx(tx.ID())
+			require.False(t, held)
+			require.NoError(t, b.AddQC(a.w.qc(tx)))
+		}))
+		require.NoError(t, a.Commit(nil))
+		certified := replica.Filter{Stage: fastpay.StageCertified}
+		want := a.all(certified)
+		require.Equal(t, []fastpay.ID{tx.ID()}, idsOfRecords(want))
+		a.restart(false)
+		require.Equal(t, summaries(want), summaries(a.all(certified)))
+		require.NoError(t, a.store.Close())
+	})
+}
+
 // Payments from a version without a history are ordered by the creation time that their expiry implies. So are expired
 // payments that a wallet receives from other peers in any order.
 func TestPaymentsWithoutTimesAreWhereTheyWereMade(t *testing.T) {
