@@ -14,6 +14,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
@@ -421,6 +422,27 @@ func TestLackingVotesAreFetchedFromAsFewValidatorsAsNecessary(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFailedLaneRequestDoesNotSkipParents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, r, parent := w.replica(nil), w.replica(nil), w.tx(0, 0, "")
+		require.NoError(t, source.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(parent))) }))
+		n.join("source", w.key(0), func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) {
+			if req.Kind == p2p.SyncLane {
+				return silent(ctx, req)
+			}
+			if err := ctx.Err(); err != nil {
+				return p2p.SyncResponse{}, err
+			}
+			return serve(source)(ctx, req)
+		})
+		lack := fastpay.Lack{IDs: []fastpay.ID{parent.ID()}, Lanes: map[common.Hash]uint64{{1}: 0}}
+		require.ErrorContains(t, r.FetchLacking(t.Context(), n, func() fastpay.Lack { return lack }), "no answer")
+		_, certified := holds(r, parent)
+		require.True(t, certified)
+	})
 }
 
 // A lane that does not fit into one response is fetched page by page.

@@ -55,10 +55,9 @@ func (r *Replica) fetchInTurn(ctx context.Context, network Network, peers []p2p.
 func (r *Replica) fetchLack(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, lack fastpay.Lack) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+	err := r.fetchIDs(ctx, network, peer, kind, lack.IDs) // first, because a long lane may use up the time
 	for lane, from := range lack.Lanes {
-		if err := r.fetchLane(ctx, network, peer, lane, from); err != nil {
-			return err
-		}
+		err = errors.Join(err, r.fetchLane(ctx, network, peer, lane, from))
 	}
-	return r.fetchIDs(ctx, network, peer, kind, lack.IDs)
+	return err
 }
