@@ -37,7 +37,7 @@ type record struct {
 	arrival uint64 // its first version
 	links   [linkKinds]link
 	path    *pathState // cached; nil until it was needed, and once final
-	citers  citers
+	citers  *citers    // cached like path
 }
 
 // protected reports whether the payment must be kept until it is final.

@@ -63,7 +63,7 @@ func (s *pathCache) reset(snap uint64) {
 	s.rev++
 	clear(s.awaited)
 	for _, rec := range s.finalized {
-		rec.path, rec.citers = nil, citers{}
+		rec.path, rec.citers = nil, nil
 	}
 	clear(s.finalized)
 	s.finalized = s.finalized[:0]
@@ -267,8 +267,8 @@ func (s *pathState) count(q *record) {
 
 // cited reports whether a payment before r on the given branch cites the credit q.
 func (e *evaluation) cited(q, r *record, on *branch) bool {
-	if q.citers.snap != e.snap.id {
-		q.citers = citers{snap: e.snap.id}
+	if q.citers == nil || q.citers.snap != e.snap.id {
+		q.citers = &citers{snap: e.snap.id}
 	}
 	for _, c := range q.citers.by {
 		if c != r && c.lane == r.lane && c.path != nil && on.has(c, r.tx.env.Seq) {
