@@ -1,6 +1,7 @@
 package validator
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 )
 
@@ -294,4 +296,17 @@ func TestSearchesForMissingPayments(t *testing.T) {
 	next, err := w.rules.SignTx(env, w.key("payer", 0))
 	require.NoError(t, err)
 	require.Equal(t, fastpay.Lack{IDs: []fastpay.ID{parent.ID()}}, v.stillMissing([]missing{{next, 2}}), "its predecessor is stored")
+}
+
+func TestFetchedPaymentsAreQueuedAfterTheFetchEnds(t *testing.T) {
+	w := newFixture(t)
+	v := w.validator(w.store(vfs.NewMem()))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	tx, room := w.tx(0, 0, ""), cap(v.engine.requests)
+	for range room + 1 {
+		v.enqueueFetched(ctx, tx)
+	}
+	require.Len(t, v.engine.requests, room)
+	require.Equal(t, 1.0, testutil.ToFloat64(v.metrics.dropped.WithLabelValues("intake")))
 }

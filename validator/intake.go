@@ -119,3 +119,19 @@ func (v *Validator) GossipEvidence(from p2p.PeerID, e *fastpay.Evidence) error {
 func (v *Validator) Sync(ctx context.Context, from p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 	return v.replica.Sync(ctx, from, req)
 }
+
+// enqueueFetched passes a payment that sync has stored to the engine. ctx may end once the payment is stored, so it
+// limits only the wait for room in the queue.
+func (v *Validator) enqueueFetched(ctx context.Context, tx *fastpay.Tx) {
+	r := request{tx: tx, received: v.cfg.Now()}
+	select {
+	case v.engine.requests <- r:
+		return
+	default:
+	}
+	select {
+	case v.engine.requests <- r:
+	case <-ctx.Done():
+		v.metrics.dropped.WithLabelValues("intake").Inc()
+	}
+}

@@ -94,12 +94,7 @@ func New(cfg Config) (*Validator, error) {
 	v.assembly, err = peer.Assemble(p2p.RoleValidator, replica.Config{
 		Rules: cfg.Rules, Limits: cfg.Board, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer, VoteKey: key[:],
-		OnPayment: func(ctx context.Context, tx *fastpay.Tx) {
-			select {
-			case v.engine.requests <- request{tx: tx, received: v.cfg.Now()}:
-			case <-ctx.Done():
-			}
-		},
+		OnPayment: v.enqueueFetched,
 		OnEvidence: func(e *fastpay.Evidence) {
 			select {
 			case v.evidence.queue(e) <- e:
@@ -171,7 +166,9 @@ func newEngine(v *Validator) (*engine, error) {
 			for _, p := range votes {
 				if p.Tx.CommitteeID() == s.committee.ID() {
 					state.ledger.Record(p)
-					v.settler.Restore(s.committee, p.Tx)
+					if !b.Stage(p.Tx.ID()).Terminal() {
+						v.settler.Restore(s.committee, p.Tx)
+					}
 					// A stored vote that was never signed and has not expired is signed once the seat may sign.
 					signed := b.Voted(p.Tx.ID(), s.index)
 					if expiry := p.Tx.Envelope().ValidBefore; !signed && (guard == nil || expiry > guard.Time) {
