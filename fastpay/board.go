@@ -53,6 +53,7 @@ type Board struct {
 	changes  versionIndex          // all records, by last change
 	buckets  [Buckets]versionIndex // records that are not final, by arrival
 	version  uint64
+	indexed  uint64     // the version up to which the accounts list the changes
 	open     recordList // evictable, the oldest first
 	kept     recordList // promised or certified, and not final
 	settled  recordList // final, the oldest first
@@ -135,6 +136,9 @@ func (b *Board) addTx(tx *Tx, certified bool) (*record, error) {
 	b.records[tx.id] = rec
 	slot := lane.ensureSlot(tx.env.Seq)
 	used := slot.use
+	if len(slot.records) > 0 {
+		rec.contested, slot.records[0].contested = true, true
+	}
 	slot.records = append(slot.records, rec)
 	rec.payee.received.push(rec)
 	b.toggleDigest(rec)
@@ -210,8 +214,10 @@ func (b *Board) remove(rec *record) {
 	tx := rec.tx
 	b.evicted = append(b.evicted, b.evictionRecord(rec))
 	delete(b.records, tx.id)
-	for _, x := range b.indexesOf(rec) {
-		x.remove(rec.version)
+	b.indexAccounts() // an account is dropped when it lists no payment
+	b.changes.remove(rec.version)
+	for _, a := range rec.accounts() {
+		a.changes.remove(rec.version)
 	}
 	if rec.final {
 		rec.payee.receivedFinal.remove(rec)

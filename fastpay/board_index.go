@@ -29,16 +29,19 @@ func (x *versionIndex) push(version uint64, rec *record) {
 
 // move moves a record from a version to one above all others.
 func (x *versionIndex) move(from, to uint64, rec *record) {
-	if last := &x.entries[len(x.entries)-1]; last.version == from {
-		last.version = to
+	if n := len(x.entries); n > 0 && x.entries[n-1].version == from {
+		x.entries[n-1].version = to
 		return
 	}
 	x.remove(from)
 	x.push(to, rec)
 }
 
-// remove removes the record at a version.
+// remove removes the record at a version. Version 0 stands for a record that is not listed.
 func (x *versionIndex) remove(version uint64) {
+	if version == 0 {
+		return
+	}
 	x.after(version - 1)[0].rec = nil
 	if x.len--; len(x.entries) <= 2*x.len {
 		return
@@ -110,6 +113,7 @@ func (b *Board) ChangesOf(accounts []common.Address, after uint64) iter.Seq2[uin
 	if len(accounts) == 0 {
 		indexes[&b.changes] = true
 	}
+	b.indexAccounts()
 	for _, account := range accounts {
 		if a := b.accounts[account]; a != nil {
 			indexes[&a.changes] = true
@@ -135,6 +139,7 @@ func (b *Board) Account(account common.Address, max int) []ID {
 
 // AccountUpTo is like [Board.Account] for the payments that have not changed after a version.
 func (b *Board) AccountUpTo(account common.Address, version uint64, max int) []ID {
+	b.indexAccounts()
 	if a := b.accounts[account]; a != nil {
 		return a.changes.newest(version, max)
 	}
@@ -168,24 +173,36 @@ func (b *Board) Bucket(bucket byte) []ID {
 	return ids
 }
 
+// maxUnindexed bounds the changes that one call of indexAccounts processes.
+const maxUnindexed = 4_096
+
 // markChanged gives a record the newest version.
 func (b *Board) markChanged(rec *record) {
 	b.version++
-	for _, x := range b.indexesOf(rec) {
-		if rec.version == 0 {
-			x.push(b.version, rec)
-		} else {
-			x.move(rec.version, b.version, rec)
-		}
-	}
+	b.changes.move(rec.version, b.version, rec)
 	rec.version = b.version
+	if b.version-b.indexed >= maxUnindexed {
+		b.indexAccounts()
+	}
 }
 
-// indexesOf returns the indexes that list a record by its last change.
-func (b *Board) indexesOf(rec *record) []*versionIndex {
-	all := []*versionIndex{&b.changes, &rec.payer.changes, &rec.payee.changes}
-	if rec.payer == rec.payee {
-		return all[:2]
+// indexAccounts updates the indexes of the accounts. It runs on demand, so that all votes for a payment usually cause one
+// update.
+func (b *Board) indexAccounts() {
+	b.Changes(b.indexed, func(i Item) {
+		for _, a := range i.rec.accounts() {
+			a.changes.move(i.rec.indexed, i.rec.version, i.rec)
+		}
+		i.rec.indexed = i.rec.version
+	})
+	b.indexed = b.version
+}
+
+// accounts returns the payer and, if that is another account, the payee.
+func (r *record) accounts() []*accountRecords {
+	both := []*accountRecords{r.payer, r.payee}
+	if r.payer == r.payee {
+		return both[:1]
 	}
-	return all
+	return both
 }

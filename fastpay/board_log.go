@@ -74,7 +74,8 @@ func appendBallot(log []byte, from ballot) []byte {
 	case *Excerpt:
 		return from.appendTo(appendEntryHeader(log, entryExcerpt, listSize(from.contentSize())))
 	case *Certificate:
-		return appendEntry(log, entryCertificate, from.committee.id[:], from.id[:], from.Encode())
+		log = appendEntryHeader(log, entryCertificate, 2*common.HashLength+listSize(from.body.contentSize()))
+		return from.body.appendTo(appendConcatenated(log, []common.Hash{from.committee.id, from.id}))
 	}
 	return log
 }
@@ -222,8 +223,7 @@ func (b *Board) restore(kind byte, entry []byte, into *Restored) error {
 			if rec.promise != nil {
 				return nil
 			}
-			rec.promise = p
-			b.pin(rec)
+			b.setPromise(rec, p)
 		}
 		into.Promises = append(into.Promises, p)
 		return nil

@@ -26,6 +26,7 @@ type record struct {
 	final     bool // a finalized block has used its slot
 	retired   bool // it has expired and may be evicted
 	awaited   bool // a cached path state waits for its QC or promise
+	contested bool // its slot has had another payment
 	uncited   bool // neither it nor an earlier payment of its generation cites a credit; false if that is unknown
 	funded    bool // the payer's balance was shown to cover it although its closure has unresolved citations
 
@@ -34,6 +35,7 @@ type record struct {
 
 	note    any    // see Item.SetNote
 	version uint64 // of the last change
+	indexed uint64 // the version at which its accounts list it, or 0
 	arrival uint64 // its first version
 	links   [linkKinds]link
 	path    *pathState // cached; nil until it was needed, and once final
@@ -45,6 +47,14 @@ func (r *record) protected() bool { return r.pinned || r.certified }
 
 // proved reports whether the stored votes form a quorum.
 func (r *record) proved() bool { return r.weight >= r.committee.Quorum() }
+
+// contenders returns the payments of the record's slot, or nil if it has always been the only one.
+func (r *record) contenders() []*record {
+	if !r.contested {
+		return nil
+	}
+	return r.lane.at(r.tx.env.Seq)
+}
 
 // vote is one validator's vote for a payment, with the message that carried it.
 type vote struct {
@@ -164,6 +174,8 @@ type laneRecords struct {
 	view       laneView
 	remnant    *Remnant // nil until it was needed
 
+	promisedFrom uint64 // no lower slot has a promise
+
 	holding       *holding // nil until the node has reported it
 	holdingWanted bool     // a closure needs a newer one
 }
@@ -187,8 +199,8 @@ func (l *laneRecords) find(seq uint64) (int, bool) {
 	if n == 0 || seq > l.slots[n-1].seq {
 		return n, false
 	}
-	if i := seq - l.slots[0].seq; seq >= l.slots[0].seq && i < uint64(n) && l.slots[i].seq == seq {
-		return int(i), true // the common case: there are no gaps
+	if i := n - 1 - int(min(l.slots[n-1].seq-seq, uint64(n-1))); l.slots[i].seq == seq {
+		return i, true // the common case: there are no gaps
 	}
 	i := sort.Search(n, func(i int) bool { return l.slots[i].seq >= seq })
 	return i, l.slots[i].seq == seq

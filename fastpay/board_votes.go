@@ -135,7 +135,7 @@ func (b *Board) addVote(rec *record, v vote) {
 		b.convictPayer(rec) // there may have been no room without a vote
 	}
 	if batch, ok := v.from.(*Batch); ok {
-		for _, other := range rec.lane.at(rec.tx.env.Seq) {
+		for _, other := range rec.contenders() {
 			if other == rec {
 				continue
 			}
@@ -324,7 +324,7 @@ func (b *Board) makeRoomForPayer(e *Evidence) bool {
 
 // convictPayer stores the proofs that a payment conflicts with others of its slot.
 func (b *Board) convictPayer(rec *record) {
-	for _, other := range rec.lane.at(rec.tx.env.Seq) {
+	for _, other := range rec.contenders() {
 		if other == rec {
 			continue
 		}

@@ -51,8 +51,7 @@ func (l *Ledger) Record(p *Promise) {
 	if rec.promise != nil {
 		return
 	}
-	rec.promise = p
-	l.board.pin(rec)
+	l.board.setPromise(rec, p)
 	if l.board.logging {
 		l.board.log = appendPromise(l.board.log, p)
 	}
@@ -62,6 +61,11 @@ func (l *Ledger) Record(p *Promise) {
 	}
 }
 
+func (b *Board) setPromise(rec *record, p *Promise) {
+	rec.promise, rec.lane.promisedFrom = p, min(rec.lane.promisedFrom, p.Tx.env.Seq)
+	b.pin(rec)
+}
+
 // Forget drops the promises for slots that a finalized block has used, because no rule needs them any more. It returns
 // the number dropped.
 func (l *Ledger) Forget(laneID common.Hash, finalizedNonce uint64) int {
@@ -69,25 +73,22 @@ func (l *Ledger) Forget(laneID common.Hash, finalizedNonce uint64) int {
 	if lane == nil {
 		return 0
 	}
-	dropped := 0
-	// Walk down from the nonce. Below a slot whose promises were already dropped there are none.
-	for i, _ := lane.find(finalizedNonce); i > 0; i-- {
-		found, gone := 0, 0
-		for _, rec := range lane.slots[i-1].records {
+	dropped, next := 0, max(lane.promisedFrom, finalizedNonce)
+	first, _ := lane.find(lane.promisedFrom)
+	end, _ := lane.find(next)
+	for _, slot := range lane.slots[first:end] {
+		for _, rec := range slot.records {
 			switch {
-			case !rec.pinned || rec.committee != l.committee:
-			case rec.promise != nil:
+			case rec.promise == nil:
+			case rec.committee == l.committee:
 				rec.promise = nil
-				found++
+				dropped++
 			default:
-				gone++
+				next = min(next, slot.seq)
 			}
 		}
-		dropped += found
-		if gone > 0 && found == 0 {
-			break
-		}
 	}
+	lane.promisedFrom = next
 	return dropped
 }
 

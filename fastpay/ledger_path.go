@@ -89,7 +89,7 @@ func (s *pathCache) resolved(rec *record) {
 // position.
 func (b *Board) noteProtected(rec *record) {
 	b.paths.resolved(rec)
-	for _, other := range rec.lane.at(rec.tx.env.Seq) {
+	for _, other := range rec.contenders() {
 		if other != rec && other.protected() {
 			b.paths.forks++
 		}

@@ -108,6 +108,23 @@ func TestForgetDropsOnlyUsedSlots(t *testing.T) {
 	equal(t, "dropped in an unknown lane", s.me.ledger.Forget(common.Hash{}, 9), 0)
 }
 
+// A payee has no promise in a payer's lane, and must not search all of it at every block.
+func TestForgetResumesAtTheLowestPromise(t *testing.T) {
+	s := newScene(t, 10)
+	a := s.certified(s.pay(0, 1, 1))
+	s.certified(s.pay(0, 1, 1, on(a)))
+	ledger := s.me.ledger
+	lane := ledger.board.lanes[a.LaneID()]
+	equal(t, "dropped without promises", ledger.Forget(lane.id, 2), 0)
+	equal(t, "start of the next search", lane.promisedFrom, 2)
+
+	ledger.Record(&Promise{Tx: a})
+	equal(t, "dropped by another committee", NewLedger(ledger.board, s.next).Forget(lane.id, 2), 0)
+	equal(t, "dropped below an earlier search", ledger.Forget(lane.id, 2), 1)
+	equal(t, "dropped at an older nonce", ledger.Forget(lane.id, 1), 0)
+	equal(t, "start of the next search", lane.promisedFrom, 2)
+}
+
 // Rule 2: the committee and its epoch.
 func TestOnlyTheActiveCommitteeDecides(t *testing.T) {
 	s := newScene(t, 10)

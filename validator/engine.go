@@ -404,15 +404,16 @@ func (e *engine) pin(u tempo.Update) {
 
 // forget drops the promises for slots that finalized blocks have used.
 func (e *engine) forget(used []tx76.Outcome) {
-	if len(used) == 0 {
-		return
+	nonces := make(map[common.Hash]uint64) // by lane
+	for i := range used {
+		if lane, ours := e.cfg.Rules.LaneOf(used[i].Sender, used[i].NonceKey); ours {
+			nonces[lane.ID()] = used[i].Nonce + 1 // outcomes are in the order of execution
+		}
 	}
 	e.replica.Read(func(*fastpay.Board) { // the ledgers require the Board's lock
-		for i := range used {
-			if lane, ours := e.cfg.Rules.LaneOf(used[i].Sender, used[i].NonceKey); ours {
-				for _, seat := range e.seats.each() {
-					seat.ledger.Forget(lane.ID(), used[i].Nonce+1)
-				}
+		for _, seat := range e.seats.each() {
+			for lane, nonce := range nonces {
+				seat.ledger.Forget(lane, nonce)
 			}
 		}
 	})
@@ -455,8 +456,10 @@ func (e *engine) followBoard() {
 			if e.pool.len() > 0 && i.Proved() {
 				waiting = append(waiting, e.pool.waitingFor(i.Tx())...)
 			}
-			seat := e.seats.of(i.Tx().CommitteeID())
-			if seat != nil && i.Voted(seat.index) && !i.Promised() {
+			if i.Promised() {
+				return
+			}
+			if seat := e.seats.of(i.Tx().CommitteeID()); seat != nil && i.Voted(seat.index) {
 				cert, _ := b.Certificate(i.ID(), seat.index)
 				suspects = append(suspects, cert)
 			}
