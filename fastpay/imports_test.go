@@ -50,7 +50,7 @@ func TestImportsAreTheAllowedOnes(t *testing.T) {
 		geth + "common", geth + "common/lru", geth + "crypto", geth + "crypto/keccak", geth + "rlp", "github.com/holiman/uint256",
 		"github.com/allegro-p2p/allegro/tempo/tx76",
 		"bytes", "cmp", "crypto/ecdsa", "crypto/ed25519", "crypto/sha256", "encoding/binary", "encoding/hex", "encoding/json",
-		"container/heap", "errors", "fmt", "io", "iter", "maps", "math", "math/big", "reflect", "slices", "sort", "strings", "sync", "sync/atomic", "weak",
+		"container/heap", "errors", "fmt", "io", "iter", "maps", "math", "math/big", "reflect", "slices", "sort", "strconv", "strings", "sync", "sync/atomic", "weak",
 	} {
 		allowed[path] = true
 	}

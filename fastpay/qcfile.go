@@ -84,47 +84,11 @@ func (q *QC) View() QCView {
 	return v
 }
 
-// hexOf returns 0x-hex with a single allocation.
-func hexOf(b []byte) string {
-	var (
-		out    strings.Builder
-		digits [256]byte
-	)
-	out.Grow(2 + 2*len(b))
-	out.WriteString("0x")
-	for part := range slices.Chunk(b, len(digits)/2) {
-		out.Write(digits[:hex.Encode(digits[:], part)])
-	}
-	return out.String()
-}
+func hexOf(b []byte) string { return "0x" + hex.EncodeToString(b) }
 
 // File returns the QC in its file format.
 func (q *QC) File() QCFile {
-	var buf [2048]byte // enough for a small committee
-	return QCFile{QCFileSchema, q.tx.id.Hex(), hexOf(q.appendTo(buf[:0])), q.View()}
-}
-
-// FormatQC is [QC.File] for the canonical bytes of one of the committee's QCs. It verifies no signature, so it is only for
-// bytes that the caller has verified and stored itself.
-func (c *Committee) FormatQC(raw []byte) (QCFile, error) {
-	body, err := decodeQC(raw)
-	if err != nil {
-		return QCFile{}, err
-	}
-	var tx txBody
-	envelope, err := tx.decode(body.Tx)
-	if err != nil || body.CommitteeID != c.id {
-		return QCFile{}, invalid("QC holds no payment for committee %s", short(c.id))
-	}
-	q := QC{committee: c, tx: &Tx{env: tx.Envelope}}
-	for _, vote := range body.Certificates {
-		signer, err := c.signer(vote.Signer)
-		if err != nil {
-			return QCFile{}, err
-		}
-		q.certificates, q.weight = append(q.certificates, &Certificate{body: vote}), q.weight+c.Weight(signer)
-	}
-	return QCFile{QCFileSchema, c.scheme.txID(c, tx.Envelope, envelope).Hex(), hexOf(raw), q.View()}, nil
+	return QCFile{QCFileSchema, q.tx.id.Hex(), hexOf(q.Encode()), q.View()}
 }
 
 // ParseQCFile verifies the QC in a file, and checks that the rest of the file matches it. The order of keys and white

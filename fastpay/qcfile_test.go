@@ -3,7 +3,6 @@ package fastpay
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -113,14 +112,30 @@ func TestQCFileRefusals(t *testing.T) {
 
 func TestStoredQCIsFormattedWithItsStoredCommittee(t *testing.T) {
 	n := newNetwork(t, 3, 1, 2, 5)
-	qc := n.qc(t, n.pay(t, 0, 1, 50))
 	c, err := ParseCommittee(n.c.Encode())
 	noError(t, err)
-	file, err := c.FormatQC(qc.Encode())
-	noError(t, err)
-	equal(t, "file", fmt.Sprint(file), fmt.Sprint(qc.File()))
-	_, err = n.next.FormatQC(qc.Encode())
+	first, second := n.pay(t, 1, 0, 50), n.pay(t, 2, 0, 50)
+	unusual := func(e *Envelope) { e.Note, e.Seq, e.Restart, e.Amount[1] = NoteHash("note"), 7, 9, 1 }
+	for _, tx := range []*Tx{first, n.pay(t, 0, 1, 50, citing(first, second), unusual)} {
+		qc := n.qc(t, tx)
+		requireSameQCFile(t, c, qc)
+		_, err = n.next.AppendQCFile(nil, qc.Encode())
+		refused(t, err, InvalidFormat, "no payment for committee")
+	}
+	_, err = c.AppendQCFile(nil, nil)
 	refused(t, err, InvalidFormat, "no payment for committee")
-	_, err = c.FormatQC(nil)
-	refused(t, err, InvalidFormat, "canonical rlp")
+
+	withFee, qc := *first, n.qc(t, first)
+	withFee.env.Fee.SetUint64(3)
+	withFee.id, qc.tx = c.TxID(&withFee.env), &withFee
+	requireSameQCFile(t, c, qc)
+}
+
+func requireSameQCFile(t *testing.T, c *Committee, qc *QC) {
+	t.Helper()
+	want, err := json.Marshal(qc.File())
+	noError(t, err)
+	got, err := c.AppendQCFile([]byte("prefix"), qc.Encode())
+	noError(t, err)
+	equal(t, "file", string(got), "prefix"+string(want))
 }

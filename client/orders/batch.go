@@ -218,7 +218,7 @@ func (t *batch) addMessage(o *openOrder, f paymentState, kind Kind) error {
 	if err := t.put(f.id, o.storedOrder); err != nil || !b.cfg.Told {
 		return err
 	}
-	fresh := &freshOrder{*o.storedOrder, f.qc}
+	fresh := &freshOrder{*o.storedOrder, t.write[string(qcKey(o.Number))]}
 	fresh.Messages = slices.Clone(o.Messages)
 	t.queued[len(t.queued)-1].fresh = fresh
 	return nil

@@ -94,19 +94,13 @@ func (b *Book) deliverFrom(ctx context.Context, d Deliverer, a *attempt) error {
 // readMessage renders a queued message. It needs no lock, because the message is durable and its order is not pruned.
 func (b *Book) readMessage(queued queuedMessage) (_ Message, err error) {
 	var s *storedOrder
+	var qc []byte
 	if queued.fresh != nil {
-		s = &queued.fresh.storedOrder
+		s, qc = &queued.fresh.storedOrder, queued.fresh.qc
 	} else if s, _, err = b.get(queued.id); err != nil {
 		return Message{}, err
 	}
 	m, err := queued.in(s)
-	if err != nil {
-		return Message{}, err
-	}
-	if queued.fresh != nil && queued.fresh.qc != nil {
-		return b.render(queued.id, s, m, new(queued.fresh.qc.File()))
-	}
-	qc, err := b.qcFile(s)
 	if err != nil {
 		return Message{}, err
 	}

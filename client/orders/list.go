@@ -190,7 +190,7 @@ func (b *Book) show(id fastpay.ID) (Order, bool, error) {
 	if current, open := b.open[id]; open {
 		o.Stage = current.Stage
 	}
-	qc, err := b.qcFile(s)
+	qc, err := b.encodedQC(s)
 	if err != nil {
 		return Order{}, false, err
 	}

@@ -1,9 +1,11 @@
 package orders
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -110,8 +112,8 @@ func (b *Book) newMessage(id fastpay.ID, s *storedOrder, kind Kind, height uint6
 	return storedMessage{Kind: kind, At: b.cfg.Now().UnixMicro(), snapshot: state}, nil
 }
 
-// render converts a stored message to its public form. qc is the result of [Book.qcFile].
-func (b *Book) render(id fastpay.ID, s *storedOrder, m *storedMessage, qc *fastpay.QCFile) (out Message, err error) {
+// render converts a stored message to its public form. qc is the order's encoded QC, or nil if it is not at hand.
+func (b *Book) render(id fastpay.ID, s *storedOrder, m *storedMessage, qc []byte) (out Message, err error) {
 	out = Message{Kind: m.Kind, Body: m.Body, At: time.UnixMicro(m.At)}
 	out.Attempts, out.Problem = b.outbox.failures(s.queue(), id, m.Kind)
 	if m.Delivered != 0 {
@@ -120,20 +122,50 @@ func (b *Book) render(id fastpay.ID, s *storedOrder, m *storedMessage, qc *fastp
 	if len(out.Body) > 0 {
 		return out, nil
 	}
-	if out.Body, err = json.Marshal(m.document(id, s, qc)); err != nil {
+	if out.Body, err = b.encodeBody(id, s, m, qc); err != nil {
 		return Message{}, fmt.Errorf("encoding message %s: %w", MessageID(id, m.Kind), err)
 	}
 	return out, nil
 }
 
-// document returns a message's body. Every later version must produce the same bytes for a stored message, so a new
-// field may appear only if the snapshot has a value for it.
-func (m *storedMessage) document(id fastpay.ID, s *storedOrder, qc *fastpay.QCFile) *Document {
+// bodyScratch is the reusable memory of [Book.encodeBody].
+type bodyScratch struct {
+	document  Document
+	withoutQC bytes.Buffer
+	qcFile    []byte
+}
+
+var bodyScratches = sync.Pool{New: func() any { return new(bodyScratch) }}
+
+// encodeBody returns the JSON of a message's [Document]. The QC makes up most of it, and bypasses encoding/json.
+func (b *Book) encodeBody(id fastpay.ID, s *storedOrder, m *storedMessage, qc []byte) (_ []byte, err error) {
+	scratch := bodyScratches.Get().(*bodyScratch)
+	defer bodyScratches.Put(scratch)
+	scratch.document = m.document(id, s)
+	scratch.withoutQC.Reset()
+	if err := json.NewEncoder(&scratch.withoutQC).Encode(&scratch.document); err != nil {
+		return nil, err
+	}
+	text := bytes.TrimSpace(scratch.withoutQC.Bytes())
+	if s.committee == (common.Hash{}) {
+		return bytes.Clone(text), nil
+	}
+	const key = `,"qc":` // no string contains this, because its quotes would be escaped
+	if scratch.qcFile, err = b.appendQCFile(append(scratch.qcFile[:0], key...), s, qc); err != nil {
+		return nil, err
+	}
+	before, after, _ := bytes.Cut(text, []byte(key+"null"))
+	return bytes.Join([][]byte{before, after}, scratch.qcFile), nil
+}
+
+// document returns a message's body without the QC. Every later version must produce the same bytes for a stored message,
+// so a new field may appear only if the snapshot has a value for it.
+func (m *storedMessage) document(id fastpay.ID, s *storedOrder) Document {
 	state := &m.snapshot
-	d := &Document{
+	d := Document{
 		Schema: Schema, MessageID: MessageID(id, m.Kind), Kind: m.Kind, TxID: id.Hex(),
 		Payer: s.Payer.Hex(), Payee: s.Payee.Hex(), Asset: s.Asset.Hex(), Amount: s.Amount.Dec(), Note: state.Note.Hex(),
-		Stage: state.Stage, Rule: s.Rule, Reason: s.Reason, Transfer: s.Transfer, NoteText: state.NoteText, QC: qc,
+		Stage: state.Stage, Rule: s.Rule, Reason: s.Reason, Transfer: s.Transfer, NoteText: state.NoteText,
 		Height: strconv.FormatUint(state.Height, 10), UnixMicros: strconv.FormatInt(m.At, 10),
 		PaidUnixMicros: strconv.FormatInt(min(s.paidAt().UnixMicro(), m.At), 10),
 	}

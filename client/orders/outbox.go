@@ -28,7 +28,7 @@ type queuedMessage struct {
 // freshOrder is a copy of an order as it was just stored. It saves reading the order back to deliver a new message.
 type freshOrder struct {
 	storedOrder
-	qc *fastpay.QC // nil if it must be read from the store
+	qc []byte // nil if it must be read from the store
 }
 
 // maxFresh bounds the copies that a slow receiver can accumulate.

@@ -73,11 +73,8 @@ func (b *Book) encodedQC(s *storedOrder) ([]byte, error) {
 	return b.cfg.Store.Get(qcKey(s.Number))
 }
 
-// qcFile returns the QC for an order's messages, or nil if they have none.
-func (b *Book) qcFile(s *storedOrder) (*fastpay.QCFile, error) {
-	if s.committee == (common.Hash{}) {
-		return nil, nil
-	}
+// appendQCFile appends the JSON of an order's QC. If encoded is nil, the QC is read from the store.
+func (b *Book) appendQCFile(dst []byte, s *storedOrder, encoded []byte) ([]byte, error) {
 	c, err := b.committee(s.committee)
 	if err != nil {
 		return nil, err
@@ -85,13 +82,13 @@ func (b *Book) qcFile(s *storedOrder) (*fastpay.QCFile, error) {
 	if c == nil {
 		return nil, fmt.Errorf("store is damaged: committee %s is missing", s.committee)
 	}
-	encoded, err := b.encodedQC(s)
-	if err != nil {
-		return nil, err
+	if encoded == nil {
+		if encoded, err = b.encodedQC(s); err != nil {
+			return nil, err
+		}
 	}
-	file, err := c.FormatQC(encoded)
-	if err != nil {
+	if dst, err = c.AppendQCFile(dst, encoded); err != nil {
 		return nil, fmt.Errorf("store is damaged: QC of order number %d: %w", s.Number, err)
 	}
-	return &file, nil
+	return dst, nil
 }

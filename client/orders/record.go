@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
@@ -44,20 +45,24 @@ type messageRecord struct {
 	Body          []byte
 }
 
+var orderRecords = sync.Pool{New: func() any { return new(orderRecord) }}
+
 func (s *storedOrder) encode() ([]byte, error) {
-	r := orderRecord{
+	r := orderRecords.Get().(*orderRecord)
+	defer orderRecords.Put(r)
+	*r = orderRecord{
 		Number: s.Number, Payer: s.Payer, Payee: s.Payee, Asset: s.Asset, Amount: s.Amount, Fee: s.Fee, Note: s.Note,
 		State: s.State, Stage: s.Stage, At: s.At, Rule: uint64(s.Rule), Reason: s.Reason, Match: s.Match, Committee: s.committee,
 		Over: s.Over, Transfer: s.Transfer, Time: uint64(s.Time), Assigned: uint64(s.Assigned), Text: s.Text,
-		Messages: make([]messageRecord, len(s.Messages)),
+		Messages: r.Messages[:0],
 	}
 	if s.Seq != nil {
 		r.HasSeq, r.Seq = true, *s.Seq
 	}
-	for i, m := range s.Messages {
-		r.Messages[i] = messageRecord{m.Number, m.Kind, uint64(m.At), uint64(m.Delivered), m.snapshot, m.Body}
+	for _, m := range s.Messages {
+		r.Messages = append(r.Messages, messageRecord{m.Number, m.Kind, uint64(m.At), uint64(m.Delivered), m.snapshot, m.Body})
 	}
-	return rlp.EncodeToBytes(&r)
+	return rlp.EncodeToBytes(r)
 }
 
 func (s *storedOrder) decode(data []byte) error {

@@ -64,10 +64,13 @@ type storedMessage struct {
 	snapshot  snapshot
 }
 
-func orderKey(id fastpay.ID) []byte { return append([]byte{storekey.ClientOrder}, id[:]...) }
+func orderKey(id fastpay.ID) []byte {
+	return append(append(make([]byte, 0, 1+len(id)), storekey.ClientOrder), id[:]...)
+}
 
 func numberKey(prefix byte, number uint64, id fastpay.ID) []byte {
-	return append(binary.BigEndian.AppendUint64([]byte{prefix}, number), id[:]...)
+	key := append(make([]byte, 0, 1+8+len(id)), prefix)
+	return append(binary.BigEndian.AppendUint64(key, number), id[:]...)
 }
 
 func paidKey(note common.Hash, asset common.Address) []byte {
