@@ -38,9 +38,9 @@ type admission struct {
 	mu           sync.Mutex // guards the fields below
 	payers       *payers
 	reservations map[fastpay.ID]*reservation
-	leases       []leased // the oldest first
-	reserved     int64    // the sum of the costs of active reservations
-	exposure     int64    // the part of reserved that fees do not cover
+	leases       []*reservation // the oldest first
+	reserved     int64          // the sum of the costs of active reservations
+	exposure     int64          // the part of reserved that fees do not cover
 	backlog      backlog
 	cursor       uint64 // the version of the Board that has been applied
 	swept        uint64 // the chain time of the last sweep
@@ -51,16 +51,12 @@ type reservation struct {
 	cost, exposure int64
 	gas            uint64 // its expected share of the backlog
 	validBefore    uint64
+	tx             *fastpay.Tx
+	leaseEnd       time.Time // when it ends unless the payment is certified
 
 	certified bool
 	included  bool // by a block that is not final
 	waived    bool // it cannot be settled at present, and reserves nothing
-}
-
-// leased is a reservation that ends at a time unless its payment is certified.
-type leased struct {
-	id  fastpay.ID
-	end time.Time
 }
 
 func newAdmission(s *Settler) (a *admission, err error) {
@@ -102,8 +98,7 @@ func (a *admission) admit(c *fastpay.Committee, p *fastpay.Promise, now uint64) 
 	if !a.payers.allow(tx.Sender(), clock) {
 		return fmt.Errorf("%w: this validator votes for at most %d payments of one payer within an hour", fastpay.PayerLimit, a.payers.perHour)
 	}
-	a.add(tx, r)
-	a.leases = append(a.leases, leased{tx.ID(), clock.Add(lease)})
+	a.addLeased(r, clock)
 	return nil
 }
 
@@ -111,8 +106,7 @@ func (a *admission) restore(c *fastpay.Committee, tx *fastpay.Tx) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.reservations[tx.ID()] == nil {
-		a.add(tx, a.price(c, tx))
-		a.leases = append(a.leases, leased{tx.ID(), a.s.cfg.Now().Add(lease)})
+		a.addLeased(a.price(c, tx), a.s.cfg.Now())
 	}
 }
 
@@ -120,12 +114,17 @@ func (a *admission) restore(c *fastpay.Committee, tx *fastpay.Tx) {
 func (a *admission) price(c *fastpay.Committee, tx *fastpay.Tx) *reservation {
 	e := tx.Envelope()
 	cost := units(a.s.kind.worstCost(a.s.cfg.Rules, c, e, len(tx.Signature())))
-	return &reservation{cost: cost, exposure: max(cost-units(&e.Fee), 0), validBefore: e.ValidBefore}
+	return &reservation{tx: tx, cost: cost, exposure: max(cost-units(&e.Fee), 0), validBefore: e.ValidBefore}
 }
 
-func (a *admission) add(tx *fastpay.Tx, r *reservation) {
-	r.gas = a.s.strategy.expectedGas(tx)
-	a.reservations[tx.ID()] = r
+func (a *admission) addLeased(r *reservation, now time.Time) {
+	a.add(r)
+	r.leaseEnd, a.leases = now.Add(lease), append(a.leases, r)
+}
+
+func (a *admission) add(r *reservation) {
+	r.gas = a.s.strategy.expectedGas(r.tx)
+	a.reservations[r.tx.ID()] = r
 	a.count(r, +1)
 }
 
@@ -150,11 +149,11 @@ func (a *admission) count(r *reservation, sign int64) {
 
 // endLeases releases the reservations of payments that got no QC in time.
 func (a *admission) endLeases(now time.Time) {
-	for len(a.leases) > 0 && !now.Before(a.leases[0].end) {
-		if r := a.reservations[a.leases[0].id]; r != nil && !r.certified {
-			a.release(a.leases[0].id)
+	for len(a.leases) > 0 && (a.leases[0].certified || !now.Before(a.leases[0].leaseEnd)) {
+		if r := a.leases[0]; !r.certified && a.reservations[r.tx.ID()] == r {
+			a.release(r.tx.ID())
 		}
-		a.leases = a.leases[1:]
+		a.leases[0], a.leases = nil, a.leases[1:]
 	}
 }
 
@@ -218,7 +217,7 @@ func (a *admission) apply(i fastpay.Item) (included uint64) {
 			return 0
 		}
 		r = a.price(i.Committee(), i.Tx())
-		a.add(i.Tx(), r)
+		a.add(r)
 	}
 	a.count(r, -1)
 	r.certified, r.included = true, stage.Executed()

@@ -41,20 +41,20 @@ func (s *Settler) schedule(u *unsettled) {
 func (s *Settler) setTimer(u *unsettled, at time.Time) {
 	if second := max(at.Unix(), s.cfg.Now().Add(settleInterval).Unix()); second != u.timer {
 		u.timer = second
-		s.timers[second] = append(s.timers[second], u.tx.ID())
+		s.timers[second] = append(s.timers[second], u)
 	}
 }
 
 // due returns the payments whose timers have expired.
 func (s *Settler) due() (due []fastpay.ID) {
 	now := s.cfg.Now().Unix()
-	for second, ids := range s.timers {
+	for second, payments := range s.timers {
 		if second > now {
 			continue
 		}
-		for _, id := range ids {
-			if u := s.open[id]; u != nil && u.timer == second {
-				u.timer, due = 0, append(due, id)
+		for _, u := range payments {
+			if u.timer == second && s.open[u.tx.ID()] == u {
+				u.timer, due = 0, append(due, u.tx.ID())
 			}
 		}
 		delete(s.timers, second)

@@ -45,7 +45,7 @@ type Settler struct {
 
 	open           map[fastpay.ID]*unsettled
 	count          uint64                    // number of payments that were ever open
-	timers         map[int64][]fastpay.ID    // timers, by second
+	timers         map[int64][]*unsettled    // timers, by second
 	awaited        map[fastpay.ID]fastpay.ID // see [Settler.awaitRead]
 	urgent, normal list.List                 // of *unsettled
 	resumeAt       time.Time                 // nothing is submitted before this time
@@ -86,7 +86,7 @@ type unsettled struct {
 func New(cfg Config) (s *Settler, err error) {
 	s = &Settler{
 		cfg: cfg, kind: kindOf(cfg.Rules.LaneKind()), metrics: newMetrics(cfg.Registerer),
-		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]fastpay.ID), awaited: make(map[fastpay.ID]fastpay.ID),
+		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]*unsettled), awaited: make(map[fastpay.ID]fastpay.ID),
 		loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int),
 	}
 	s.sponsor = &sponsor{cfg: &s.cfg, metrics: s.metrics, address: crypto.PubkeyToAddress(cfg.Sponsor.PublicKey)}
@@ -198,6 +198,7 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 		})
 		s.cursor = b.Version()
 		slices.SortStableFunc(certified, func(a, b *fastpay.Tx) int { return cmp.Compare(a.Seq(), b.Seq()) })
+		fresh = slices.Grow(fresh, len(certified))
 		for _, tx := range certified {
 			s.track(b, tx)
 			fresh = append(fresh, tx.ID())
