@@ -220,8 +220,8 @@ func (c *Client) followChain(ctx context.Context) error {
 func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (_ fastpay.Stage, err error) {
 	ctx, finish := c.untilClosed(ctx)
 	defer finish(&err)
-	if rec, known := c.replica.Record(id); known && rec.Final {
-		return rec.Stage, nil // also covers a payment that is only in the history on disk
+	if stage, final := c.replica.FinalStage(id); final {
+		return stage, nil // also covers a payment that is only in the history on disk
 	}
 	if !c.subscribedTo(id) {
 		asking, stop := context.WithCancel(ctx)

@@ -13,24 +13,24 @@ import (
 // the list.
 type backlog struct {
 	waiting  list.List // of *backlogEntry, oldest first
-	byID     map[fastpay.ID]*list.Element
 	progress time.Time // when a block last executed one of them
 }
 
 type backlogEntry struct {
 	tx    *fastpay.Tx
+	log   *stepLog
 	since time.Time
 }
 
 // trackBacklog adds a payment to the backlog or removes it, according to its stage. The caller holds mu.
-func (r *Replica) trackBacklog(tx *fastpay.Tx, stage fastpay.Stage, now time.Time) {
+func (r *Replica) trackBacklog(tx *fastpay.Tx, t *stepLog, stage fastpay.Stage, now time.Time) {
 	waits := stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain
-	switch entry := r.backlog.byID[tx.ID()]; {
+	switch entry := t.backlog; {
 	case waits && entry == nil:
-		r.backlog.byID[tx.ID()] = r.backlog.waiting.PushBack(&backlogEntry{tx, now})
+		t.backlog = r.backlog.waiting.PushBack(&backlogEntry{tx, t, now})
 	case !waits && entry != nil:
 		w := r.backlog.waiting.Remove(entry).(*backlogEntry)
-		delete(r.backlog.byID, tx.ID())
+		t.backlog = nil
 		if stage.Executed() {
 			r.backlog.progress = now
 		}
@@ -59,7 +59,7 @@ func (r *Replica) Backlog() health.Backlog {
 		next = next.Next()
 		id := w.tx.ID()
 		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch does not count as a change of the Board
-			r.trackBacklog(w.tx, stage, now)
+			r.trackBacklog(w.tx, w.log, stage, now)
 			continue
 		}
 		if r.board.Unread(id) {

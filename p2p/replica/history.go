@@ -24,6 +24,7 @@ type history struct {
 	reserved    map[uint64]struct{} // allocated positions that may not be in the store yet
 	searchHints map[uint64]uint64   // end of recent searches for a free position, by their start
 	changed     []fastpay.Item      // since the last save
+	finished    []fastpay.Item      // final payments in the last save
 	evicted     []fastpay.Gone      // since the last save
 }
 
@@ -48,10 +49,12 @@ type evictedEvidence struct {
 }
 
 func historyKey(position uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{storekey.PeerHistory}, position)
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 1+8), storekey.PeerHistory), position)
 }
 
-func positionKey(id fastpay.ID) []byte { return append([]byte{storekey.PeerHistoryIndex}, id[:]...) }
+func positionKey(id fastpay.ID) []byte {
+	return append(append(make([]byte, 0, 1+len(id)), storekey.PeerHistoryIndex), id[:]...)
+}
 
 func openHistory(store *Store) (*history, error) {
 	p := &history{store: store, accounts: make(map[common.Address]struct{}), reserved: make(map[uint64]struct{}), searchHints: make(map[uint64]uint64)}
@@ -81,8 +84,9 @@ func (p *history) watch(r *Replica, accounts []common.Address) error {
 		case position == 0:
 			unlisted = append(unlisted, i)
 		case !i.Final():
-			i.SetNote(nil)
-			r.stepLogOf(i)
+			t, stored := r.stepLogOf(i), r.loadStepLog(i)
+			stored.backlog = t.backlog
+			*t = *stored
 		}
 	}
 	for _, a := range accounts {
@@ -230,7 +234,7 @@ func (e *historyEntry) replay(r *Replica, t *stepLog) {
 		at := r.storedTick(s.At)
 		t.add(step{at, uint32(s.Height), int16(s.Signer), stepKind(s.Kind)})
 		if stepKinds[s.Kind] == EventCertified {
-			t.qc, t.height = at, s.Height
+			t.qc, t.height = at, uint32(s.Height)
 		}
 	}
 	t.next = r.storedTick(e.Next)
@@ -274,15 +278,18 @@ type eviction struct {
 // the Board's lock.
 func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	clear(p.reserved) // the previous save has been applied
+	p.unloadFinished(r)
 	for _, g := range p.evicted {
 		l := eviction{Gone: g}
-		if t, _ := g.Note().(*stepLog); t != nil && t != unloaded {
+		if t, loaded := g.Note().(*stepLog); loaded {
 			if t.position == 0 {
 				continue
 			}
 			l.position, l.entry = t.position, new(historyEntry).fill(r, g.Tx(), t)
 		} else if !p.owns(g.Tx()) {
 			continue
+		} else if position, unloaded := g.Note().(unloadedLog); unloaded {
+			l.position = uint64(position)
 		}
 		if stage, _ := g.Stage(); stage == "" { // it had no quorum, and anyone can create such payments for free
 			err = errors.Join(err, w.Delete(historyKey(l.position)), w.Delete(positionKey(g.Tx().ID())))
@@ -295,9 +302,13 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	for _, i := range p.changed {
 		t := i.Note().(*stepLog)
 		t.unsaved = false
-		if current, held := r.board.Item(i.ID()); held && current.Note() == t {
-			p.reserved[t.position] = struct{}{}
-			err = errors.Join(err, p.put(w, t.position, entry.fill(r, i.Tx(), t)))
+		if current, held := r.board.Item(i.ID()); !held || current.Note() != t {
+			continue
+		}
+		p.reserved[t.position] = struct{}{}
+		err = errors.Join(err, p.put(w, t.position, entry.fill(r, i.Tx(), t), t.indexed))
+		if t.indexed = true; i.Final() {
+			p.finished = append(p.finished, i)
 		}
 	}
 	clear(p.changed)
@@ -305,29 +316,48 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	return left, err
 }
 
-func (p *history) put(w *Write, position uint64, e *historyEntry) error {
-	value, err := rlp.EncodeToBytes(e)
-	if err != nil {
-		return fmt.Errorf("encoding the history entry of payment %s: %w", e.ID, err)
+// unloadFinished drops the step logs of the final payments of the last save, unless they still expect a step or hold more
+// than their entries.
+func (p *history) unloadFinished(r *Replica) {
+	for _, i := range p.finished {
+		if t := r.readStepLog(i); r.failed == nil && t.certified && !t.unsaved && !t.awaiting && !t.returned && t.refusals == nil {
+			i.SetNote(unloadedLog(t.position))
+		}
 	}
-	return errors.Join(w.Set(historyKey(position), value), w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position)))
+	p.finished = nil
+}
+
+// put adds an entry to w, with the index from its id to its position unless the store has that.
+func (p *history) put(w *Write, position uint64, e *historyEntry, indexed bool) error {
+	if err := w.setRLP(historyKey(position), e); err != nil || indexed {
+		return err
+	}
+	return w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position))
 }
 
 // saveEvicted adds evicted payments that are final or have expired to w. They are stored permanently with their evidence.
 func (p *history) saveEvicted(w *Write, left []eviction) error {
+	var log []byte
 	for _, l := range left {
 		stage, evidence := l.Stage()
-		if l.entry == nil {
+		stored := l.entry == nil
+		if stored {
 			var err error
-			if l.entry, l.position, err = p.entryOf(l.Tx().ID()); err != nil {
+			if l.position == 0 {
+				l.entry, l.position, err = p.entryOf(l.Tx().ID())
+			} else {
+				l.entry, err = p.entryAt(l.position)
+			}
+			if err != nil {
 				return err
 			}
 			if l.entry == nil {
 				return fmt.Errorf("store is damaged: payment %s has no history entry", l.Tx().ID())
 			}
 		}
-		l.entry.Evicted = &evictedEvidence{l.AppendLog(nil), string(stage), string(evidence.Cause), evidence.Parent}
-		if err := p.put(w, l.position, l.entry); err != nil {
+		log = l.AppendLog(log[:0])
+		l.entry.Evicted = &evictedEvidence{log, string(stage), string(evidence.Cause), evidence.Parent}
+		if err := p.put(w, l.position, l.entry, stored); err != nil {
 			return err
 		}
 	}

@@ -235,6 +235,46 @@ func TestWalletKeepsEvictedPayments(t *testing.T) {
 	})
 }
 
+func TestFinalTimelineLeavesMemoryUnchanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := fastpay.DefaultBoardLimits()
+		limits.Settled = 1
+		a := newWallet(newWorld(t), limits)
+		a.block()
+		tx := a.pay(1, 0)
+		_, final := a.FinalStage(tx.ID())
+		require.False(t, final)
+		time.Sleep(time.Second)
+		a.block(tx)
+		want, _ := a.Timeline(tx.ID())
+		check := func() {
+			t.Helper()
+			require.NoError(t, a.Save())
+			rec, _ := a.Record(tx.ID())
+			require.Equal(t, want, rec.Timeline)
+			stage, final := a.FinalStage(tx.ID())
+			require.True(t, final)
+			require.Equal(t, fastpay.StageFinalized, stage)
+		}
+		check()
+		require.True(t, a.HoldsStepLog(tx.ID()))
+		check()
+		require.False(t, a.HoldsStepLog(tx.ID()))
+
+		a.block(a.pay(1, 1))
+		_, held := a.Tx(tx.ID())
+		require.False(t, held)
+		check()
+
+		// The Board knows the state of the lane when the payment returns.
+		require.NoError(t, a.Update(func(b *fastpay.Board) { b.NoteNonce(tx.Lane(), 2, b.Finalized()) }))
+		add(t, a.Replica, tx)
+		check()
+		require.Len(t, a.all(replica.Filter{}), 2)
+		require.NoError(t, a.store.Close())
+	})
+}
+
 func TestPaymentThatReturnsBeforeASaveKeepsOneHistoryEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limits := fastpay.DefaultBoardLimits()

@@ -48,10 +48,21 @@ func (r *Replica) Record(id fastpay.ID) (Record, bool) {
 	return r.record(id)
 }
 
+// FinalStage returns a payment's stage if no later block can change it. It costs less than [Replica.Record].
+func (r *Replica) FinalStage(id fastpay.ID) (_ fastpay.Stage, final bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if item, held := r.board.Item(id); held && !r.board.Final(id) && !r.readStepLog(item).archived {
+		return fastpay.StageUnknown, false
+	}
+	rec, _ := r.record(id)
+	return rec.Stage, rec.Final
+}
+
 // record implements Record. The caller holds mu.
 func (r *Replica) record(id fastpay.ID) (Record, bool) {
 	if item, held := r.board.Item(id); held {
-		if t := r.stepLogOf(item); !t.archived {
+		if t := r.readStepLog(item); !t.archived {
 			rec, _ := recordOf(r.board, id)
 			rec.Timeline = r.timeline(t)
 			return rec, true

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"container/list"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -130,7 +129,6 @@ func New(cfg Config) (*Replica, error) {
 		metrics:      newMetrics(cfg.Registerer),
 		board:        fastpay.NewBoard(cfg.Rules, cfg.Limits),
 		waiters:      make(map[fastpay.ID][]*waiter),
-		backlog:      backlog{byID: make(map[fastpay.ID]*list.Element)},
 		missing:      newMissingSet(),
 		forks:        forks{reported: make(map[headKey]uint64)},
 		progress:     make(map[p2p.PeerID]*syncProgress),
@@ -167,9 +165,10 @@ func New(cfg Config) (*Replica, error) {
 	r.promises, r.fresh = restored.Promises, r.board.Len() == 0
 	r.board.Changes(0, func(i fastpay.Item) {
 		if i.Final() {
-			i.SetNote(unloaded)
+			i.SetNote(unloadedLog(0))
 		} else {
-			r.trackBacklog(i.Tx(), r.stepLogOf(i).stage, r.started)
+			t := r.stepLogOf(i)
+			r.trackBacklog(i.Tx(), t, t.stage, r.started)
 		}
 	})
 	r.board.TakeProven()
@@ -248,8 +247,10 @@ func (r *Replica) commit(before uint64) error {
 	r.verbose = logger.Level() <= zapcore.DebugLevel
 	r.board.Changes(before, func(i fastpay.Item) { r.observe(i, now) })
 	for i := range gone { // a payment can be executed and evicted in one change
-		stage, _ := gone[i].Stage()
-		r.trackBacklog(gone[i].Tx(), stage, now)
+		if t, loaded := gone[i].Note().(*stepLog); loaded {
+			stage, _ := gone[i].Stage()
+			r.trackBacklog(gone[i].Tx(), t, stage, now)
+		}
 	}
 	for _, e := range proven {
 		r.metrics.equivocation(e)

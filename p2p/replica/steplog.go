@@ -2,6 +2,7 @@ package replica
 
 import (
 	"cmp"
+	"container/list"
 	"slices"
 	"time"
 
@@ -13,16 +14,18 @@ type stepLog struct {
 	steps    []step
 	refusals map[int]refusal // each validator's latest rejection
 	stage    fastpay.Stage
-	qc       tick // when the QC formed here; 0 if it has not or the time is unknown
-	next     tick // when the first block after the QC was seen
-	height   uint64
-	votes    int
-	position uint64 // in the wallet's history; 0 if the payment is not in a history
+	qc       tick          // when the QC formed here; 0 if it has not or the time is unknown
+	next     tick          // when the first block after the QC was seen
+	backlog  *list.Element // nil unless the payment is in the backlog
+	position uint64        // in the wallet's history; 0 if the payment is not in a history
+	height   uint32        // of the latest block when the QC formed
+	votes    uint16
 
 	certified bool // the Board holds a QC
 	awaiting  bool // the first block after the QC has not been seen
 	gossiped  bool // it has arrived by gossip and been forwarded
 	unsaved   bool // it has changed since it was written to the history
+	indexed   bool // its position has been written to the history
 	returned  bool // it was evicted and added again
 	archived  bool // it has returned, and only the history has its final outcome
 }
@@ -68,18 +71,28 @@ func (r *Replica) timeOf(t tick) time.Time {
 	return r.started.Add(time.Duration(t) * time.Microsecond)
 }
 
-// unloaded is the placeholder step log of payments that became final in an earlier run. stepLogOf replaces it on
-// demand.
-var unloaded = new(stepLog)
+// unloadedLog takes the place of a final payment's step log that is not in memory. It is the payment's position in the
+// history, or 0 if that is unknown.
+type unloadedLog uint64
 
-// stepLogOf returns a payment's step log. Steps from an earlier run come from the history, or have no times if it has
-// no entry. The caller holds mu.
+// stepLogOf returns a payment's step log for modification. The caller holds mu.
 func (r *Replica) stepLogOf(i fastpay.Item) *stepLog {
-	t, _ := i.Note().(*stepLog)
-	if t != nil && t != unloaded {
+	t := r.readStepLog(i)
+	i.SetNote(t)
+	return t
+}
+
+// readStepLog is like stepLogOf, but does not keep a log that it has to load.
+func (r *Replica) readStepLog(i fastpay.Item) *stepLog {
+	if t, loaded := i.Note().(*stepLog); loaded {
 		return t
 	}
-	t = &stepLog{stage: i.Stage(), certified: i.Proved(), votes: i.Votes()}
+	return r.loadStepLog(i)
+}
+
+// loadStepLog builds a step log from the history. Without an entry there, the steps have no times.
+func (r *Replica) loadStepLog(i fastpay.Item) *stepLog {
+	t := &stepLog{stage: i.Stage(), certified: i.Proved(), votes: uint16(i.Votes())}
 	if r.history != nil {
 		r.history.restore(r, i, t)
 	}
@@ -93,7 +106,6 @@ func (r *Replica) stepLogOf(i fastpay.Item) *stepLog {
 	for _, kind := range stageEvents[t.stage] {
 		t.add(step{kind: kindOf(kind)})
 	}
-	i.SetNote(t)
 	return t
 }
 
@@ -122,7 +134,7 @@ func (t *stepLog) add(s step) bool {
 
 // timeline expands a step log into a Timeline.
 func (r *Replica) timeline(t *stepLog) Timeline {
-	out := Timeline{Votes: make(map[int]time.Time), QC: r.timeOf(t.qc), HeightAtQC: t.height, NextBlock: r.timeOf(t.next)}
+	out := Timeline{Votes: make(map[int]time.Time), QC: r.timeOf(t.qc), HeightAtQC: uint64(t.height), NextBlock: r.timeOf(t.next)}
 	for _, s := range t.steps {
 		e := Event{Kind: stepKinds[s.kind], At: r.timeOf(s.at), Height: uint64(s.height), Signer: int(s.signer)}
 		out.Events = append(out.Events, e)
@@ -150,31 +162,31 @@ func (r *Replica) timeline(t *stepLog) Timeline {
 
 // observe updates a payment's step log from the Board, and wakes the waiters for its new stage.
 func (r *Replica) observe(i fastpay.Item, now time.Time) {
-	height, at := r.board.Latest().Number, r.tickOf(now)
-	t, _ := i.Note().(*stepLog)
-	if t == nil && r.history != nil && !i.Promised() && r.history.has(i.Tx()) { // a payment that arrives promised was just signed
+	height, at := uint32(r.board.Latest().Number), r.tickOf(now)
+	var t *stepLog
+	switch {
+	case i.Note() != nil:
+		t = r.stepLogOf(i)
+	case r.history != nil && r.mayHaveEnded(i) && r.history.has(i.Tx()):
 		t = r.stepLogOf(i)
 		t.returned = true
-	}
-	if t == nil {
+	default:
 		t = &stepLog{}
 		i.SetNote(t)
-		r.step(i, t, step{at, uint32(height), 0, kindOf(EventFirstSeen)})
-	} else if t == unloaded {
-		t = r.stepLogOf(i)
+		r.step(i, t, step{at, height, 0, kindOf(EventFirstSeen)})
 	}
 	if r.history != nil {
 		r.history.touch(r, i, t, now)
 	}
-	if t.votes < i.Votes() {
-		r.observeVotes(i, t, step{at, uint32(height), 0, kindOf(EventVote)})
+	if int(t.votes) < i.Votes() {
+		r.observeVotes(i, t, step{at, height, 0, kindOf(EventVote)})
 	}
 	for signer, reject := range i.Rejects() {
 		t.noteRefusal(signer, reject, at)
 	}
 	if i.Proved() && !t.certified {
 		t.certified, t.qc, t.height, t.awaiting = true, at, height, true
-		r.step(i, t, step{at, uint32(height), 0, kindOf(EventCertified)})
+		r.step(i, t, step{at, height, 0, kindOf(EventCertified)})
 		r.awaiting = append(r.awaiting, i)
 		took := time.Duration(-1)
 		if first := t.steps[0].at; first > 0 {
@@ -182,7 +194,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		}
 		r.metrics.certified(i.ID(), took, r.depth(i))
 	}
-	if block, used := i.Landed(); used && t.qc != 0 && block.Number <= t.height {
+	if block, used := i.Landed(); used && t.qc != 0 && block.Number <= uint64(t.height) {
 		t.next = 0 // its block preceded the QC
 		if t.awaiting {
 			t.awaiting = false
@@ -190,7 +202,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		}
 	}
 	stage := i.Stage()
-	r.trackBacklog(i.Tx(), stage, now)
+	r.trackBacklog(i.Tx(), t, stage, now)
 	if stage == t.stage {
 		return
 	}
@@ -201,11 +213,18 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 	r.metrics.stages[stage].Inc()
 	t.steps = slices.DeleteFunc(t.steps, func(s step) bool { return !stepKinds[s.kind].Holds(stage) })
 	for _, kind := range stageEvents[stage] {
-		r.step(i, t, step{at, uint32(height), 0, kindOf(kind)})
+		r.step(i, t, step{at, height, 0, kindOf(kind)})
 	}
 	if r.waiters[i.ID()] != nil {
 		r.notifyWaiters(i.ID(), stage)
 	}
+}
+
+// mayHaveEnded reports whether a payment that has just arrived may have been executed or expired. The history keeps no
+// other evicted payments, so a new payment needs no read of the store. One that arrives promised was just signed.
+func (r *Replica) mayHaveEnded(i fastpay.Item) bool {
+	_, used := i.Landed()
+	return !i.Promised() && (used || r.board.Unread(i.ID()) || i.Tx().Envelope().ValidBefore <= r.board.Finalized().Time)
 }
 
 // observeVotes adds a step like vote for each of a payment's new votes.

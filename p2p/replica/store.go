@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/ethereum/go-ethereum/rlp"
 	log "github.com/ipfs/go-log/v2"
 )
 
@@ -240,6 +241,18 @@ func (s *Store) NewWrite() *Write { return &Write{s.db.NewBatch()} }
 // Set stores a value.
 func (w *Write) Set(key, value []byte) error { return w.batch.Set(key, value, nil) }
 
+// setRLP stores the encoding of a value, without an intermediate copy.
+func (w *Write) setRLP(key []byte, value any) error {
+	encoded := rlp.NewEncoderBuffer(nil)
+	if err := rlp.Encode(encoded, value); err != nil {
+		return fmt.Errorf("encoding the value of key %x: %w", key, err)
+	}
+	record := w.batch.SetDeferred(len(key), encoded.Size())
+	copy(record.Key, key)
+	encoded.AppendToBytes(record.Value[:0])
+	return errors.Join(record.Finish(), encoded.Flush())
+}
+
 // Delete removes a key.
 func (w *Write) Delete(key []byte) error { return w.batch.Delete(key, nil) }
 
@@ -377,7 +390,9 @@ func (s *Store) Put(values map[string][]byte, sync bool) error {
 		size += overhead + len(key) + len(value)
 	}
 	w := &Write{s.db.NewBatchWithSize(size)}
-	for _, key := range slices.Sorted(maps.Keys(values)) { // Pebble inserts ascending keys faster
+	keys := slices.AppendSeq(make([]string, 0, len(values)), maps.Keys(values))
+	slices.Sort(keys) // Pebble inserts ascending keys faster
+	for _, key := range keys {
 		var err error
 		if value := values[key]; value == nil {
 			err = w.Delete([]byte(key))

@@ -109,7 +109,7 @@ func (r *Replica) Timeline(id fastpay.ID) (Timeline, bool) {
 	if !ok {
 		return Timeline{}, false
 	}
-	return r.timeline(r.stepLogOf(item)), true
+	return r.timeline(r.readStepLog(item)), true
 }
 
 // QuorumTime returns the time from the first vote for a payment until its QC, or 0 if this run has not observed both.
@@ -120,7 +120,7 @@ func (r *Replica) QuorumTime(id fastpay.ID) time.Duration {
 	if !held {
 		return 0
 	}
-	t := r.stepLogOf(item)
+	t := r.readStepLog(item)
 	first := slices.IndexFunc(t.steps, func(s step) bool { return stepKinds[s.kind] == EventVote })
 	if first < 0 || t.steps[first].at <= 0 || t.qc <= 0 {
 		return 0
@@ -162,15 +162,15 @@ func (r *Replica) observeBlock(b fastpay.Block, seen time.Time) {
 	}
 	at, left := r.tickOf(seen), r.awaiting[:0]
 	for _, i := range r.awaiting {
-		t := i.Note().(*stepLog)
+		t, loaded := i.Note().(*stepLog)
 		switch {
-		case !t.awaiting:
+		case !loaded || !t.awaiting:
 			continue
 		case t.qc < at:
 			t.awaiting, t.next = false, at
 			r.metrics.lead.Observe(r.timeOf(at).Sub(r.timeOf(t.qc)).Seconds())
 		default:
-			t.height = b.Number
+			t.height = uint32(b.Number)
 			left = append(left, i)
 		}
 		for n := range t.steps {
