@@ -170,11 +170,6 @@ func (c *Committee) Index(key ed25519.PublicKey) (int, bool) {
 	return i, ok
 }
 
-// verify reports whether sig is validator i's Ed25519 signature of digest.
-func (c *Committee) verify(i int, digest common.Hash, sig []byte) bool {
-	return ed25519.Verify(c.Key(i), digest[:], sig)
-}
-
 // signer validates an untrusted signer index.
 func (c *Committee) signer(i uint64) (int, error) {
 	if i >= uint64(c.Len()) {

@@ -44,11 +44,11 @@ func goList(t *testing.T, args ...string) []string {
 // fastpay is pure. It imports no package for clocks, disks, networks or logging, and only these from outside the
 // standard library.
 func TestImportsAreTheAllowedOnes(t *testing.T) {
-	const geth = "github.com/ethereum/go-ethereum/"
+	const geth, voi = "github.com/ethereum/go-ethereum/", "github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	allowed := map[string]bool{}
 	for _, path := range []string{
 		geth + "common", geth + "common/lru", geth + "crypto", geth + "crypto/keccak", geth + "rlp", "github.com/holiman/uint256",
-		"github.com/allegro-p2p/allegro/tempo/tx76",
+		"github.com/allegro-p2p/allegro/tempo/tx76", voi, voi + "/extra/cache",
 		"bytes", "cmp", "crypto/ecdsa", "crypto/ed25519", "crypto/sha256", "encoding/binary", "encoding/hex", "encoding/json",
 		"container/heap", "errors", "fmt", "io", "iter", "maps", "math", "math/big", "reflect", "slices", "sort", "strconv", "strings", "sync", "sync/atomic", "weak",
 	} {
@@ -70,6 +70,7 @@ func TestDependenciesAreTheAllowedModules(t *testing.T) {
 		"golang.org/x/sys":                          "cpu features, of keccak",
 		"golang.org/x/crypto":                       "keccak",
 		"github.com/decred/dcrd/dcrec/secp256k1/v4": "secp256k1 without cgo",
+		"github.com/oasisprotocol/curve25519-voi":   "verifying votes",
 	}
 	for _, pkg := range []string{".", "../tempo/tx76"} {
 		for _, module := range goList(t, "-deps", "-f", "{{if .Module}}{{.Module.Path}}{{end}}", pkg) {
