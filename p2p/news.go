@@ -3,6 +3,7 @@ package p2p
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
@@ -147,16 +148,21 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 		return News{}, 0, 0, fmt.Errorf("%w: account update: %w", wire.ErrMalformed, err)
 	}
 	payments, votes, refusals := lists[0], lists[1], lists[2]
-	txs, excerpts := make([]*fastpay.Tx, len(payments)), make([]*fastpay.Excerpt, len(votes))
+	started, excerpts := make([]*verification, len(payments)), make([]*fastpay.Excerpt, len(votes))
 	errs := make([]error, len(payments)+len(votes))
 	r.verify.cores.Each(len(errs), func(i int) {
 		if i < len(payments) {
-			txs[i], errs[i] = r.verify.tx(payments[i])
+			started[i] = r.verify.start(payments[i])
 		} else {
 			excerpts[i-len(payments)], errs[i] = r.verify.ParseExcerpt(votes[i-len(payments)])
 		}
 	})
+	news.Payments = slices.Grow(news.Payments, len(payments))
 	for i, err := range errs {
+		var tx *fastpay.Tx
+		if i < len(payments) {
+			tx, err = r.verify.result(started[i], payments[i])
+		}
 		switch {
 		case fastpay.Classify(err).Verdict == fastpay.VerdictReject:
 			return News{}, 0, 0, fmt.Errorf("%w: account update: %w", wire.ErrMalformed, err)
@@ -164,8 +170,8 @@ func (r *newsReader) read(data []byte) (news News, accounts uint64, dropped int,
 			dropped++
 		case i >= len(payments):
 			news.Votes = append(news.Votes, excerpts[i-len(payments)])
-		case r.matches(txs[i].Sender(), txs[i].Recipient()):
-			news.Payments = append(news.Payments, txs[i])
+		case r.matches(tx.Sender(), tx.Recipient()):
+			news.Payments = append(news.Payments, tx)
 		default:
 			dropped++
 		}

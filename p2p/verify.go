@@ -1,7 +1,8 @@
 package p2p
 
 import (
-	"crypto/sha256"
+	"bytes"
+	"hash/maphash"
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -15,13 +16,11 @@ import (
 type verifier struct {
 	*fastpay.Verifier
 	cores task.Pool
+	seed  maphash.Seed
 
 	mu                sync.Mutex
-	current, previous map[digest]*verification // guarded by mu
+	current, previous map[uint64]*verification // by the hash of the payment's bytes; guarded by mu
 }
-
-// digest is the SHA-256 of a payment's bytes.
-type digest [sha256.Size]byte
 
 // verification is a running or recent verification of a payment.
 type verification struct {
@@ -36,14 +35,18 @@ const maxVerifications = 4096
 
 func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 	return &verifier{
-		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(),
-		current: make(map[digest]*verification), previous: make(map[digest]*verification),
+		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(), seed: maphash.MakeSeed(),
+		current: make(map[uint64]*verification), previous: make(map[uint64]*verification),
 	}
 }
 
 // tx is like [fastpay.Verifier.ParseTx]. Concurrent calls with the same bytes share one verification.
-func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
-	key := digest(sha256.Sum256(raw))
+func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) { return v.result(v.start(raw), raw) }
+
+// start verifies a payment, unless another call is doing so or has done so. In that case it returns without waiting, so that
+// goroutines with the same payments divide the work.
+func (v *verifier) start(raw []byte) *verification {
+	key := maphash.Bytes(v.seed, raw)
 	v.mu.Lock()
 	s := v.current[key]
 	if s == nil {
@@ -51,35 +54,46 @@ func (v *verifier) tx(raw []byte) (*fastpay.Tx, error) {
 	}
 	if s != nil {
 		v.mu.Unlock()
-		s.done.Wait()
-		return s.tx, s.err
+		return s
 	}
 	if len(v.current) >= maxVerifications/2 {
 		clear(v.previous)
 		v.current, v.previous = v.previous, v.current
 	}
-	s = new(verification)
+	s = &verification{err: fastpay.TemporaryUnavailable} // the result for other callers if ParseTx panics
 	s.done.Add(1)
 	v.current[key] = s
 	v.mu.Unlock()
 
-	var tx *fastpay.Tx
-	err := error(fastpay.TemporaryUnavailable) // the result for waiting callers if ParseTx panics
 	defer func() {
-		v.mu.Lock()
-		defer v.mu.Unlock()
-		s.tx, s.err = tx, err
-		if err != nil { // failures are not cached
-			for _, m := range []map[digest]*verification{v.current, v.previous} {
-				if m[key] == s {
-					delete(m, key)
-				}
-			}
+		if s.err != nil {
+			v.forget(key, s) // a later attempt may succeed, for example once the committee is known
 		}
 		s.done.Done()
 	}()
-	tx, err = v.ParseTx(raw)
-	return tx, err
+	s.tx, s.err = v.ParseTx(raw)
+	return s
+}
+
+func (v *verifier) forget(key uint64, s *verification) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, m := range []map[uint64]*verification{v.current, v.previous} {
+		if m[key] == s {
+			delete(m, key)
+		}
+	}
+}
+
+// result waits for the verification that start has returned for raw. The hash is not cryptographic, so a payment counts as
+// verified only if it has the same bytes.
+func (v *verifier) result(s *verification, raw []byte) (*fastpay.Tx, error) {
+	s.done.Wait()
+	var scratch [512]byte
+	if s.err == nil && !bytes.Equal(s.tx.AppendTo(scratch[:0]), raw) {
+		return v.ParseTx(raw)
+	}
+	return s.tx, s.err
 }
 
 // payment verifies an item of a tx message. It ignores trailing fields that a later version has added.

@@ -100,6 +100,21 @@ func TestPaymentIsVerifiedOnce(t *testing.T) {
 	}
 }
 
+// A payment whose hash collides with that of a verified one is verified itself.
+func TestCacheDoesNotTrustItsHash(t *testing.T) {
+	w := NewWorld(t, 1)
+	v := newVerifier(w.Rules, nil)
+	cached, other := v.start(w.Tx(w.Now, 0, 0).Encode()), w.Tx(w.Now, 1, 0)
+	if tx, err := v.result(cached, other.Encode()); err != nil || tx.ID() != other.ID() {
+		t.Errorf("another payment is returned as %v, %v", tx, err)
+	}
+	forged := cached.tx.Encode()
+	forged[len(forged)-1] ^= 1
+	if _, err := v.result(cached, forged); !errors.Is(err, fastpay.InvalidFormat) {
+		t.Errorf("a forged payment: %v", err)
+	}
+}
+
 // Items decode with and without parents' QCs, and with fields from a later version.
 func TestItemsOfTxMessages(t *testing.T) {
 	w := NewWorld(t, 2)
