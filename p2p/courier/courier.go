@@ -44,6 +44,7 @@ type Courier struct {
 	mu      sync.Mutex // guards the fields below and the marked fields of each worker
 	open    []Sent     // oldest first
 	workers map[[ed25519.PublicKeySize]byte]*worker
+	front   front
 }
 
 // New returns a Courier without pending payments.

@@ -190,6 +190,42 @@ func TestPaymentIsResentUntilAQuorumHasVoted(t *testing.T) {
 	})
 }
 
+// While busy validators certify earlier payments, later ones are presumably in their queues and are not sent again. That ends
+// when the validators stop, or when they pass a payment over.
+func TestQueuedPaymentsAreNotResent(t *testing.T) {
+	for name, c := range map[string]struct {
+		certified []int // one in each second
+		want      []string
+	}{
+		"in order":    {[]int{0, 1, 2, 3}, nil},
+		"stopped":     {[]int{0, 1, 2}, []string{"0 at 4s: 1"}},
+		"passed over": {[]int{0, 1, 3}, []string{"0 at 3s: 1", "0 at 4s: 1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t, 1)
+				w.answer = func(_ int, tx *fastpay.Tx) p2p.SubmitResult {
+					return p2p.SubmitResult{ID: tx.ID(), Reject: &fastpay.Reject{Code: fastpay.TemporaryUnavailable, Retryable: true}}
+				}
+				w.run()
+				w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: w.member(0)})
+				var txs []*fastpay.Tx
+				for account := range byte(4) {
+					w.after(time.Duration(1+account) * time.Millisecond)
+					txs = append(txs, w.payment(1+account))
+					w.Add(txs[account:], true)
+				}
+				var submits []string
+				for second, i := range c.certified {
+					submits = append(submits, w.after(time.Duration(second)*time.Second+500*time.Millisecond)...)
+					require.NoError(t, w.cfg.Replica.GossipBatch("", w.batch(0, txs[i].ID())))
+				}
+				require.Equal(t, c.want, append(submits, w.after(4*time.Second)...))
+			})
+		})
+	}
+}
+
 // Payments that arrive during a request are sent together afterwards, but not to a validator that has left.
 func TestPaymentsGatherWhileAMemberAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

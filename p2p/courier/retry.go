@@ -22,6 +22,18 @@ type Sent struct {
 	At time.Time // when it was gossiped; zero if this run has not gossiped it
 }
 
+// front marks how far the validators have got with this peer's gossiped payments.
+type front struct {
+	sent  time.Time // when the newest finished payment was gossiped
+	moved time.Time // when that payment was found finished
+}
+
+// approaches reports whether the validators are still finishing payments that were gossiped before a time. A payment of
+// that time is then presumably in their queues, and a second copy would only lengthen those.
+func (f front) approaches(sent, now time.Time) bool {
+	return sent.After(f.sent) && now.Sub(f.moved) < retryInterval/2
+}
+
 // worker holds the submit state for one connected validator.
 type worker struct {
 	key ed25519.PublicKey
@@ -143,10 +155,11 @@ func (c *Courier) next(m *worker) (peer p2p.PeerID, out []fastpay.Payment) {
 	if !connected {
 		return "", nil
 	}
-	open, now := c.Unfinished(), c.cfg.Now()
+	open, front := c.unfinished()
+	now := c.cfg.Now()
 	m.prune(open)
 	remaining := fastpay.MaxMessageSize - listHeader
-	for _, tx := range c.due(m, open, since, now) {
+	for _, tx := range c.due(m, open, front, since, now) {
 		payment := c.cfg.Replica.Payment(tx)
 		if !fit(payment, &remaining) {
 			break // it goes into the next request
@@ -159,13 +172,16 @@ func (c *Courier) next(m *worker) (peer p2p.PeerID, out []fastpay.Payment) {
 
 // due returns up to one request's worth of payments that need the validator's response and were not sent to it
 // recently.
-func (c *Courier) due(m *worker, open []Sent, since, now time.Time) []*fastpay.Tx {
+func (c *Courier) due(m *worker, open []Sent, front front, since, now time.Time) []*fastpay.Tx {
 	var out []*fastpay.Tx
 	c.cfg.Replica.Read(func(b *fastpay.Board) {
 		for _, p := range open {
 			last := m.submitted[p.Tx.ID()]
 			if last.IsZero() && p.At.After(since) {
 				last = p.At // the validator was connected when the payment was gossiped
+				if front.approaches(p.At, now) {
+					continue
+				}
 			}
 			if !last.IsZero() && now.Sub(last) < retryInterval || !awaits(b, p.Tx, m.key) {
 				continue
@@ -207,11 +223,18 @@ func (m *worker) prune(open []Sent) {
 	}
 }
 
-// finished reports whether a payment is certified, in a terminal stage or evicted.
-func finished(b *fastpay.Board, id fastpay.ID) bool {
-	_, held := b.Tx(id)
-	stage := b.Stage(id)
-	return !held || stage.Rank() >= fastpay.StageCertified.Rank() || stage.Terminal()
+// finish reports whether a payment is certified, in a terminal stage or evicted, and advances the front if it is. The caller
+// holds mu.
+func (c *Courier) finish(b *fastpay.Board, p Sent) bool {
+	if i, held := b.Item(p.Tx.ID()); held {
+		if stage := i.Stage(); stage.Rank() < fastpay.StageCertified.Rank() && !stage.Terminal() {
+			return false
+		}
+	}
+	if p.At.After(c.front.sent) {
+		c.front = front{sent: p.At, moved: c.cfg.Now()}
+	}
+	return true
 }
 
 // OnTheirWay returns the approximate number of payments that are waiting for their quorum.
@@ -220,7 +243,7 @@ func (c *Courier) OnTheirWay() int {
 	defer c.mu.Unlock()
 	done := 0
 	c.cfg.Replica.Read(func(b *fastpay.Board) {
-		for done < len(c.open) && finished(b, c.open[done].Tx.ID()) {
+		for done < len(c.open) && c.finish(b, c.open[done]) {
 			done++
 		}
 	})
@@ -230,13 +253,18 @@ func (c *Courier) OnTheirWay() int {
 
 // Unfinished returns the payments that are waiting for their quorum, in slot order, and stops tracking the others.
 func (c *Courier) Unfinished() []Sent {
+	open, _ := c.unfinished()
+	return open
+}
+
+func (c *Courier) unfinished() ([]Sent, front) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.cfg.Replica.Read(func(b *fastpay.Board) {
-		c.open = slices.DeleteFunc(c.open, func(p Sent) bool { return finished(b, p.Tx.ID()) })
+		c.open = slices.DeleteFunc(c.open, func(p Sent) bool { return c.finish(b, p) })
 	})
 	c.metrics.open.Set(float64(len(c.open)))
 	out := slices.Clone(c.open)
 	slices.SortStableFunc(out, func(a, b Sent) int { return cmp.Compare(a.Tx.Seq(), b.Tx.Seq()) })
-	return out
+	return out, c.front
 }
