@@ -1,6 +1,22 @@
 package replica
 
-import "github.com/allegro-p2p/allegro/fastpay"
+import (
+	"slices"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+)
+
+// TablePrefixes flushes the store, and returns the first bytes of each table's lowest and highest key.
+func (s *Store) TablePrefixes() (prefixes []string, err error) {
+	if err := s.db.Flush(); err != nil {
+		return nil, err
+	}
+	levels, err := s.db.SSTables()
+	for _, table := range slices.Concat(levels...) {
+		prefixes = append(prefixes, string([]byte{table.Smallest.UserKey[0], table.Largest.UserKey[0]}))
+	}
+	return prefixes, err
+}
 
 // HoldsStepLog reports whether the step log of a payment on the Board is in memory.
 func (r *Replica) HoldsStepLog(id fastpay.ID) (loaded bool) {

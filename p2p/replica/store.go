@@ -110,7 +110,7 @@ func (s *Store) open(dir string, fs vfs.FS) (err error) {
 
 func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 	older := false
-	db, err := pebble.Open(dir, &pebble.Options{
+	options := &pebble.Options{
 		FS:     &logFS{patientFS{fs}, s},
 		Logger: fatalLogger{s},
 		EventListener: &pebble.EventListener{
@@ -131,11 +131,22 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 		CacheSize: 64 << 20,
 		// Most lookups of a new payment find nothing. The other levels inherit the filter.
 		Levels: [7]pebble.LevelOptions{{FilterPolicy: bloom.FilterPolicy(10)}},
-	})
+	}
+	options.Experimental.SpanPolicyFunc = splitByPrefix
+	db, err := pebble.Open(dir, options)
 	if err == nil && older {
 		err = db.Flush() // the current log was started in the older format
 	}
 	return db, err
+}
+
+// splitByPrefix gives each key prefix its own tables. Most bytes are appended under ascending keys, and a compaction would
+// otherwise rewrite them together with every random key nearby.
+func splitByPrefix(first []byte) (_ pebble.SpanPolicy, end []byte, _ error) {
+	if len(first) > 0 && first[0] < 0xff {
+		end = []byte{first[0] + 1}
+	}
+	return pebble.SpanPolicy{}, end, nil
 }
 
 // checkComplete returns an error if the database's sequence number is behind the sync marker.

@@ -50,6 +50,15 @@ func TestStoreGivesBackTheSameBoard(t *testing.T) {
 	require.Less(t, got.n, 12)
 }
 
+func TestEachKeyPrefixHasItsOwnTables(t *testing.T) {
+	store := newWorld(t).store(vfs.NewMem())
+	defer func() { require.NoError(t, store.Close()) }()
+	require.NoError(t, store.Put(map[string][]byte{"a1": {1}, "a2": {1}, "b": {1}, "z\xff": {1}, "\xff1": {1}, "\xff2": {1}}, false))
+	prefixes, err := store.TablePrefixes()
+	require.NoError(t, err)
+	require.ElementsMatch(t, []string{"aa", "bb", "zz", "\xff\xff"}, prefixes)
+}
+
 // summary is a Replica's state for some payments.
 type summary struct {
 	digests  [fastpay.Buckets]fastpay.ID
