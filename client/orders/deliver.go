@@ -8,7 +8,9 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
 )
 
 // Deliverer delivers order messages to the payee's application.
@@ -117,9 +119,13 @@ func (m queuedMessage) in(s *storedOrder) (*storedMessage, error) {
 	return nil, fmt.Errorf("store is damaged: undelivered message %s is missing", MessageID(m.id, m.kind))
 }
 
+// maxAcknowledgementSyncs limits the syncs of acknowledgements per second. They would otherwise double a busy payee's syncs.
+const maxAcknowledgementSyncs = 20
+
 // keepAcknowledgements makes acknowledgements durable until ctx ends or the store fails. Deliveries do not wait for it: a
 // lost acknowledgement only repeats its message and the later ones, in the same order.
 func (b *Book) keepAcknowledgements(ctx context.Context) error {
+	syncs := rate.NewLimiter(maxAcknowledgementSyncs, maxAcknowledgementSyncs)
 	for {
 		select {
 		case <-ctx.Done():
@@ -128,6 +134,9 @@ func (b *Book) keepAcknowledgements(ctx context.Context) error {
 		}
 		if err := b.syncAcknowledgements(); err != nil {
 			return fmt.Errorf("orders: %w", err)
+		}
+		if err := wake.Sleep(ctx, syncs.Reserve().Delay()); err != nil {
+			return err
 		}
 	}
 }

@@ -545,3 +545,29 @@ func TestDeliveryDoesNotWaitForTheDisk(t *testing.T) {
 		require.Equal(t, slices.Repeat(delivered, 2), r.list())
 	})
 }
+
+// A busy payee syncs each order before it delivers it, but the acknowledgements share their syncs.
+func TestAcknowledgementsShareSyncs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const payments = 100
+		w, r := newWorld(t), newReceiver()
+		var syncs atomic.Int64
+		w.disk = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if isLogSync(op) {
+				syncs.Add(1)
+			}
+			return nil
+		}))
+		s := w.start(r)
+		defer s.close()
+		s.block(0)
+		syncs.Store(0)
+		for payer := range payments {
+			s.certify(w.tx(1+payer, 5, ""))
+		}
+		require.Len(t, r.list(), payments, "no delivery waits for the pause")
+		time.Sleep(time.Second)
+		require.Zero(t, s.gauge("allegro_orders_untold"))
+		require.Less(t, syncs.Load(), int64(payments*3/2))
+	})
+}
