@@ -62,7 +62,7 @@ type Board struct {
 	failures lru.BasicLRU[ID, struct{}] // evicted payments that had failed or expired
 	unread   uint64                     // the argument of RetainFrom, or 0
 
-	heads    map[signerKey]*Head
+	heads    map[common.Hash][]*Head // by committee, ascending by signer
 	evidence map[common.Hash]*Evidence
 	payers   []*Evidence       // proofs against payers, the oldest first
 	members  map[signerKey]int // proofs against each validator
@@ -102,7 +102,7 @@ func NewBoard(rules *Rules, limits BoardLimits) *Board {
 		open:     recordList{kind: byAge},
 		kept:     recordList{kind: byAge},
 		settled:  recordList{kind: byAge},
-		heads:    make(map[signerKey]*Head),
+		heads:    make(map[common.Hash][]*Head),
 		evidence: make(map[common.Hash]*Evidence),
 		members:  make(map[signerKey]int),
 		chain:    newChainRecords(),

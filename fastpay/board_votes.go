@@ -3,7 +3,6 @@ package fastpay
 import (
 	"maps"
 	"slices"
-	"sort"
 
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -363,27 +362,21 @@ func (b *Board) TakeProven() []*Evidence {
 // AddHead stores a validator's view of the chain. It returns [ErrKnown] if the stored view is at least as new. Views
 // are ordered by finalized height, then by time, then by height.
 func (b *Board) AddHead(h *Head) error {
-	key := signerKey{h.CommitteeID(), h.Signer()}
-	if held, ok := b.heads[key]; ok {
-		o, n := held.body, h.body
+	heads := b.heads[h.CommitteeID()]
+	i, held := slices.BinarySearchFunc(heads, h.Signer(), func(h *Head, signer int) int { return h.Signer() - signer })
+	if held {
+		o, n := heads[i].body, h.body
 		older := n.FinalizedHeight < o.FinalizedHeight ||
 			n.FinalizedHeight == o.FinalizedHeight && (n.Time < o.Time || n.Time == o.Time && n.Height <= o.Height)
 		if older {
 			return ErrKnown
 		}
+		heads[i] = h
+		return nil
 	}
-	b.heads[key] = h
+	b.heads[h.CommitteeID()] = slices.Insert(heads, i, h)
 	return nil
 }
 
 // Heads returns the newest view of each validator of a committee, ordered by signer index.
-func (b *Board) Heads(committee common.Hash) []*Head {
-	var out []*Head
-	for key, h := range b.heads {
-		if key.committee == committee {
-			out = append(out, h)
-		}
-	}
-	sort.Slice(out, func(i, j int) bool { return out[i].Signer() < out[j].Signer() })
-	return out
-}
+func (b *Board) Heads(committee common.Hash) []*Head { return slices.Clone(b.heads[committee]) }

@@ -85,6 +85,7 @@ func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	if len(indexes) == 0 || len(indexes)%2 != 0 || len(ids) != 16*len(indexes) || len(proof)%32 != 0 {
 		return nil, invalid("excerpt has invalid lengths: %d bytes of indexes, %d of ids and %d of proof", len(indexes), len(ids), len(proof))
 	}
+	x.indexes = make([]uint16, 0, len(indexes)/2)
 	for i := 0; i < len(indexes); i += 2 {
 		p := binary.BigEndian.Uint16(indexes[i:])
 		if int(p) >= x.count || i > 0 && p <= x.indexes[len(x.indexes)-1] {

@@ -65,10 +65,14 @@ func (l Lane) subBlockKey(home Member) uint256.Int {
 
 // Home returns the signer index of the validator that submits the lane's payments at the given attempt: (lane_id +
 // attempt) mod n (section 4.7).
-func (l Lane) Home(c *Committee, attempt uint64) int {
+func (l Lane) Home(c *Committee, attempt uint64) int { return homeOf(l.ID(), c, attempt) }
+
+// Home returns the signer index of the home validator of the payment's lane.
+func (t *Tx) Home(c *Committee) int { return homeOf(t.lane, c, 0) }
+
+func homeOf(id common.Hash, c *Committee, attempt uint64) int {
 	n := uint64(c.Len())
 	var rest uint64
-	id := l.ID()
 	for i := 0; i < len(id); i += 4 {
 		rest = (rest<<32 | uint64(binary.BigEndian.Uint32(id[i:]))) % n
 	}

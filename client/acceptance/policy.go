@@ -3,6 +3,7 @@ package acceptance
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -150,10 +151,10 @@ func (p Policy) Decide(pay Payment, out Outstanding) Decision {
 		if !r.matches(pay) {
 			continue
 		}
-		d = Decision{At: r.At, Rule: i + 1, Reason: fmt.Sprintf("rule %d", i+1)}
+		d = Decision{At: r.At, Rule: i + 1, Reason: "rule " + strconv.Itoa(i+1)}
 		if r.At == fastpay.StageCertified && reached(pay.Stage, fastpay.StageCertified) && !reached(pay.Stage, fastpay.StageIncluded) {
 			if limit := r.exceededLimit(pay, out); limit != "" {
-				d.At, d.Reason, d.Limited = fastpay.StageIncluded, fmt.Sprintf("rule %d, but %s", i+1, limit), true
+				d.At, d.Reason, d.Limited = fastpay.StageIncluded, d.Reason+", but "+limit, true
 				d.Unread = pay.Complete && !pay.Unfunded && pay.Unread
 			}
 		}

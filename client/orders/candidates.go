@@ -24,7 +24,7 @@ const (
 // candidates selects the payments that can become an order or change one, without duplicates. It also returns those that
 // the Board no longer has.
 func (b *Book) candidates(board *fastpay.Board, ids []fastpay.ID) (selected []candidate, evicted []fastpay.ID) {
-	seen := make(map[*fastpay.Tx]bool)
+	seen := make(map[*fastpay.Tx]bool, len(ids))
 	for _, id := range ids {
 		if _, over := b.closed[id]; over {
 			continue
@@ -62,7 +62,7 @@ func (b *Book) incoming(tx *fastpay.Tx) bool {
 // sortCandidates puts payments into the order in which they are decided. Open orders come first, because their settlement
 // frees limits. Waiting payments follow, then new ones. Payments of one lane stay in lane order, whichever arrived first.
 func sortCandidates(candidates []candidate) {
-	lanes := make(map[common.Hash]uint64) // the first rank of each, apart from open orders
+	lanes := make(map[common.Hash]uint64, len(candidates)) // the first rank of each, apart from open orders
 	for _, c := range candidates {
 		if first, known := lanes[c.tx.LaneID()]; c.rank != openRank && (!known || c.rank < first) {
 			lanes[c.tx.LaneID()] = c.rank

@@ -143,15 +143,17 @@ const maxSearchHints = 1_024
 // allocate reserves and returns the first free position at or after from.
 func (p *history) allocate(from uint64) uint64 {
 	at := max(from, p.searchHints[from], 1)
-	if at <= p.last {
+	if from <= p.last {
 		if len(p.searchHints) == maxSearchHints {
 			clear(p.searchHints)
 		}
 		defer func() { p.searchHints[from] = at + 1 }()
 	}
 	for ; at <= p.last; at++ {
-		_, given := p.reserved[at]
-		if value, err := p.store.Get(historyKey(at)); !given && value == nil || err != nil { // the next save reports the error
+		if _, given := p.reserved[at]; given {
+			continue
+		}
+		if value, err := p.store.Get(historyKey(at)); value == nil || err != nil { // the next save reports the error
 			break
 		}
 	}

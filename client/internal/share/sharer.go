@@ -45,14 +45,20 @@ type Sharer struct {
 	due     wake.Signal // requests may be overdue
 	answers chan answer
 
-	mu        sync.Mutex               // guards the fields below
-	requested map[fastpay.ID]time.Time // when each was first requested
+	mu        sync.Mutex // guards the fields below
+	requested map[fastpay.ID]request
 	nextCheck time.Time
 	lag       wake.Lag // a busy payee may have the votes in its own queue
 
 	// The goroutine of Run owns these.
 	chains map[generation]*unsharedChain
 	busy   map[p2p.PeerID]bool // validators with a call in progress
+}
+
+// request is a payment that waits for its remaining votes.
+type request struct {
+	since time.Time
+	delay time.Duration // how long it waits while the CPUs are not saturated; 0 until the first check
 }
 
 // generation identifies a sequence of certified payments in which each QC also certifies the earlier payments.
@@ -81,7 +87,7 @@ type answer struct {
 func New(replica Replica, sent prometheus.Counter) *Sharer {
 	return &Sharer{
 		replica: replica, sent: sent,
-		due: wake.NewSignal(), answers: make(chan answer), requested: make(map[fastpay.ID]time.Time),
+		due: wake.NewSignal(), answers: make(chan answer), requested: make(map[fastpay.ID]request),
 		chains: make(map[generation]*unsharedChain), busy: make(map[p2p.PeerID]bool),
 	}
 }
@@ -94,7 +100,7 @@ func (s *Sharer) Share(id fastpay.ID) {
 		s.scheduleCheck()
 	}
 	if _, known := s.requested[id]; !known {
-		s.requested[id] = time.Now()
+		s.requested[id] = request{since: time.Now()}
 	}
 }
 
@@ -143,8 +149,12 @@ func (s *Sharer) overdue() (ids []fastpay.ID) {
 	defer s.mu.Unlock()
 	s.lag.Observe(s.nextCheck)
 	now := time.Now()
-	for id, since := range s.requested {
-		if waited := now.Sub(since); waited >= s.lag.Stretch(minVoteDelay) && waited >= min(s.lag.Stretch(s.replica.QuorumTime(id)), maxVoteDelay) {
+	for id, r := range s.requested {
+		if r.delay == 0 {
+			r.delay = max(s.replica.QuorumTime(id), minVoteDelay)
+			s.requested[id] = r
+		}
+		if now.Sub(r.since) >= min(s.lag.Stretch(r.delay), maxVoteDelay) {
 			ids = append(ids, id)
 			delete(s.requested, id)
 		}

@@ -227,7 +227,7 @@ func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 	if u == nil {
 		s.count++
 		c, _ := b.Rules().Committee(tx.CommitteeID()) // the Board holds no payments of unknown committees
-		u = &unsettled{tx: tx, order: s.count, home: tx.Lane().Home(c, 0), turn: s.mark()}
+		u = &unsettled{tx: tx, order: s.count, home: tx.Home(c), turn: s.mark()}
 		u.deadline, _ = b.Deadline(tx.ID())
 		s.open[tx.ID()] = u
 		s.setTimer(u, u.turn.time)
