@@ -334,7 +334,7 @@ func AtHome(order []*Tx, c *Committee, member int) []*Tx {
 	var out []*Tx
 	for _, tx := range order {
 		pending[tx.id] = true
-		if tx.CommitteeID() != c.ID() || tx.Lane().Home(c, 0) != member {
+		if tx.CommitteeID() != c.ID() || tx.Home(c) != member {
 			continue
 		}
 		sure := true

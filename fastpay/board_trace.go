@@ -52,7 +52,7 @@ func (b *Board) caseOf(rec *record, o Outlook) Case {
 		Stale: o.Stale, Voted: votedBy(rec, committee), Reached: o.Reached(committee), Refusals: make([]*Reject, committee.Len()), Home: -1,
 	}
 	if committee.LaneKind() == SubBlockLane {
-		c.Home = rec.tx.Lane().Home(committee, 0)
+		c.Home = rec.tx.Home(committee)
 	}
 	if e, known := b.StageEvidence(rec.tx.id); known {
 		c.Evidence = &e

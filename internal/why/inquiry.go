@@ -229,7 +229,7 @@ func (q *Inquirer) Settlement(rec *replica.Record) *document.Settlement {
 		// The next validator takes over every two block times (section 4.7).
 		attempt := uint64(max(q.Peer.Now().Sub(certified), 0) / (2 * q.blockTime()))
 		if c, known := q.Peer.Rules.Committee(rec.Tx.CommitteeID()); known {
-			attempt = submitterOffset(q.Role.Node().Members(c.ID()), rec.Tx.Lane().Home(c, 0), attempt)
+			attempt = submitterOffset(q.Role.Node().Members(c.ID()), rec.Tx.Home(c), attempt)
 		}
 		if name, ok := q.Describer.TurnOf(rec.Tx, attempt); ok {
 			doc.Turn = &name

@@ -50,7 +50,7 @@ func (d *Describer) payment(rec *replica.Record, c *fastpay.Committee) Payment {
 		IncludedMicros: microsOrNull(t.Included), FinalizedMicros: microsOrNull(t.Finalized),
 	}
 	if c.LaneKind() == fastpay.SubBlockLane {
-		doc.Home = new(d.name(c, tx.Lane().Home(c, 0)))
+		doc.Home = new(d.name(c, tx.Home(c)))
 	}
 	if asset, ok := d.file.AssetByAddress(env.Asset); ok {
 		doc.Symbol, doc.Decimals = &asset.Symbol, &asset.Decimals

@@ -202,7 +202,7 @@ func (d *Describer) storedCase(rec *replica.Record, c *fastpay.Committee, o fast
 		Stale: o.Stale, Voted: make([]bool, c.Len()), Reached: o.Reached(c), Refusals: make([]*fastpay.Reject, c.Len()), Home: -1,
 	}
 	if c.LaneKind() == fastpay.SubBlockLane {
-		out.Home = rec.Tx.Lane().Home(c, 0)
+		out.Home = rec.Tx.Home(c)
 	}
 	for _, cert := range rec.Certificates {
 		out.Voted[cert.Signer()] = true

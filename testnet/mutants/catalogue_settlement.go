@@ -131,7 +131,7 @@ var vaults = []mutant{
 // subBlocks are the mutants of the sub-block lanes in section 4.7.
 var subBlocks = []mutant{
 	behavior("subblock-home", "4.7: only the home validator submits to a sub-block lane",
-		subBlock.always("hasTurn", "u.home == seat.Index"), boardClosure.never("AtHome", "tx.Lane().Home(c, 0) != member")),
+		subBlock.always("hasTurn", "u.home == seat.Index"), boardClosure.never("AtHome", "tx.Home(c) != member")),
 	behavior("subblock-parent", "4.7: a payment waits for the receipt of a parent with another home",
 		boardClosure.always("AtHome", "!pending[id]")),
 	behavior("subblock-share", "4.7: at most one payment more than a block has taken waits at the node",
