@@ -155,9 +155,12 @@ func (b *Batch) merkle() tree {
 
 // Certificate returns the portable vote for the i-th tx id.
 func (b *Batch) Certificate(i int) *Certificate {
-	return &Certificate{b.committee, b.ids[i], certificateBody{
-		Signer: uint64(b.signer), Index: uint64(i), Count: uint64(len(b.ids)), Path: b.merkle().path(i), Signature: b.signature,
-	}}
+	return &Certificate{b.committee, b.ids[i], b.body(i, newPath(len(b.ids)))}
+}
+
+// body returns the certificate of the i-th tx id, with its path appended to path.
+func (b *Batch) body(i int, path []common.Hash) certificateBody {
+	return certificateBody{uint64(b.signer), uint64(i), uint64(len(b.ids)), b.merkle().appendPath(path, i), b.signature}
 }
 
 func (b *Batch) indexOf(id ID) (int, bool) { return slices.BinarySearchFunc(b.ids, id, ID.Cmp) }

@@ -54,8 +54,9 @@ func (g *Gone) Note() any { return g.rec.note }
 func (g *Gone) AppendLog(log []byte) []byte {
 	rec := g.rec
 	log = appendTx(log, rec.tx)
+	var certificate [maxCertificate]byte
 	for _, v := range rec.votes {
-		log = appendBallot(log, v.from.certificate(int(v.index)))
+		log = appendEntry(log, entryCertificate, rec.committee.id[:], rec.tx.id[:], v.appendCertificate(certificate[:0]))
 	}
 	if g.use != nil {
 		log = appendUse(log, rec.lane, rec.committee, rec.tx.env.Seq, g.use)

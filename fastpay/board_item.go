@@ -49,6 +49,20 @@ func (i Item) Stage() Stage { return i.board.stage(i.rec) }
 // Proved reports whether the stored votes form a QC.
 func (i Item) Proved() bool { return i.rec.proved() }
 
+// EncodeQC returns the canonical bytes of [Board.QC] without building that value, or nil if the payment has no QC.
+func (i Item) EncodeQC() []byte {
+	if !i.rec.proved() {
+		return nil
+	}
+	const usualVotes = 8 // more of them leave the stack
+	votes, _ := leastQuorum(i.rec.committee, append(make([]vote, 0, usualVotes), i.rec.votes...), func(v vote) int { return int(v.signer) })
+	certificates := make([]byte, 0, usualVotes*maxCertificate)
+	for _, v := range votes {
+		certificates = v.appendCertificate(certificates)
+	}
+	return append(startQC(nil, i.rec.tx, len(certificates)), certificates...)
+}
+
 // Final reports whether a finalized block has used the payment's slot.
 func (i Item) Final() bool { return i.rec.final }
 

@@ -58,7 +58,7 @@ func (b *Board) TakeLog(log []byte) []byte {
 }
 
 func appendPromise(log []byte, p *Promise) []byte {
-	return appendEntry(log, entryPromise, p.Tx.id[:], binary.AppendUvarint(nil, p.Height))
+	return appendEntry(log, entryPromise, p.Tx.id[:], binary.AppendUvarint(make([]byte, 0, binary.MaxVarintLen64), p.Height))
 }
 
 func (b *Board) logBallot(from ballot) {
@@ -72,10 +72,10 @@ func appendBallot(log []byte, from ballot) []byte {
 	case *Batch:
 		return from.appendTo(appendEntryHeader(log, entryBatch, listSize(from.contentSize())))
 	case *Excerpt:
-		return from.appendTo(appendEntryHeader(log, entryExcerpt, listSize(from.contentSize())))
+		return from.AppendTo(appendEntryHeader(log, entryExcerpt, listSize(from.contentSize())))
 	case *Certificate:
-		log = appendEntryHeader(log, entryCertificate, 2*common.HashLength+listSize(from.body.contentSize()))
-		return from.body.appendTo(appendConcatenated(log, []common.Hash{from.committee.id, from.id}))
+		var certificate [maxCertificate]byte
+		return appendEntry(log, entryCertificate, from.committee.id[:], from.id[:], from.body.appendTo(certificate[:0]))
 	}
 	return log
 }
@@ -83,7 +83,7 @@ func appendBallot(log []byte, from ballot) []byte {
 // appendUse appends the outcome of a slot in a finalized block.
 func appendUse(log []byte, lane *laneRecords, c *Committee, seq uint64, u *slotUse) []byte {
 	if u.payment != nil {
-		var numbers []byte
+		numbers := make([]byte, 0, 3*binary.MaxVarintLen64)
 		for _, n := range []uint64{u.block.Number, u.block.Time, u.index} {
 			numbers = binary.AppendUvarint(numbers, n)
 		}

@@ -74,6 +74,21 @@ func (b *Batch) certificate(index int) *Certificate   { return b.Certificate(ind
 func (x *Excerpt) certificate(index int) *Certificate { return x.Certificate(index) }
 func (c *Certificate) certificate(int) *Certificate   { return c }
 
+// appendCertificate appends the encoding of the vote's certificate, without allocating one.
+func (v vote) appendCertificate(dst []byte) []byte {
+	var path [maxLevels]common.Hash
+	var body certificateBody
+	switch from := v.from.(type) {
+	case *Batch:
+		body = from.body(int(v.index), path[:0])
+	case *Excerpt:
+		body = from.body(int(v.index), path[:0])
+	case *Certificate:
+		body = from.body
+	}
+	return body.appendTo(dst)
+}
+
 func (r *record) vote(signer int) (vote, bool) {
 	i, held := r.findVote(signer)
 	if !held {

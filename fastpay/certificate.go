@@ -24,6 +24,9 @@ type certificateBody struct {
 	Signature [ed25519.SignatureSize]byte
 }
 
+// maxCertificate bounds the length of a certificate's encoding.
+const maxCertificate = 96 + 33*maxLevels
+
 func (b *certificateBody) contentSize() int {
 	return rlp.IntSize(b.Signer) + rlp.IntSize(b.Index) + rlp.IntSize(b.Count) + listSize(33*len(b.Path)) + 66
 }

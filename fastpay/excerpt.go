@@ -3,7 +3,7 @@ package fastpay
 import (
 	"crypto/ed25519"
 	"encoding/binary"
-	"sort"
+	"sync"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
@@ -24,19 +24,33 @@ type Excerpt struct {
 
 // Excerpt returns the votes at the given indexes of the batch, which must be strictly ascending.
 func (b *Batch) Excerpt(indexes []int) *Excerpt {
-	x := &Excerpt{committee: b.committee, signer: b.signer, count: len(b.ids), signature: b.signature}
-	x.indexes, x.ids = make([]uint16, 0, len(indexes)), make([]ID, 0, len(indexes))
-	for _, i := range indexes {
-		x.indexes = append(x.indexes, uint16(i))
-		x.ids = append(x.ids, b.ids[i])
-	}
-	x.proof = b.merkle().proof(indexes)
+	x := &Excerpt{indexes: make([]uint16, 0, len(indexes)), ids: make([]ID, 0, len(indexes))}
+	x.set(b, indexes)
 	return x
+}
+
+var spareExcerpts = sync.Pool{New: func() any { return new(Excerpt) }}
+
+// AppendExcerpt appends the encoding of [Batch.Excerpt] to dst.
+func (b *Batch) AppendExcerpt(dst []byte, indexes []int) []byte {
+	x := spareExcerpts.Get().(*Excerpt)
+	defer spareExcerpts.Put(x)
+	x.set(b, indexes)
+	return x.AppendTo(dst)
+}
+
+// set makes x an excerpt of a batch, reusing its memory.
+func (x *Excerpt) set(b *Batch, indexes []int) {
+	x.committee, x.signer, x.count, x.signature = b.committee, b.signer, len(b.ids), b.signature
+	x.indexes, x.ids, x.proof = x.indexes[:0], x.ids[:0], b.merkle().appendProof(x.proof[:0], indexes)
+	for _, i := range indexes {
+		x.indexes, x.ids = append(x.indexes, uint16(i)), append(x.ids, b.ids[i])
+	}
 }
 
 // Encode returns the RLP list [committee_id32, signer_index, count, indexes, ids, proof, signature64]. Each index takes
 // two bytes, and each id or proof hash 32.
-func (x *Excerpt) Encode() []byte { return x.appendTo(make([]byte, 0, listSize(x.contentSize()))) }
+func (x *Excerpt) Encode() []byte { return x.AppendTo(make([]byte, 0, listSize(x.contentSize()))) }
 
 func (x *Excerpt) contentSize() int {
 	// A string of an even length has a header of the same length as a list's.
@@ -44,7 +58,8 @@ func (x *Excerpt) contentSize() int {
 		listSize(32*len(x.ids)) + listSize(32*len(x.proof)) + 66
 }
 
-func (x *Excerpt) appendTo(dst []byte) []byte {
+// AppendTo appends the bytes of [Excerpt.Encode] to dst.
+func (x *Excerpt) AppendTo(dst []byte) []byte {
 	b := appendString(appendList(dst, x.contentSize()), x.committee.id[:])
 	b = rlp.AppendUint64(rlp.AppendUint64(b, uint64(x.signer)), uint64(x.count))
 	b = appendStringHeader(b, 2*len(x.indexes))
@@ -101,7 +116,7 @@ func (r *Rules) parseExcerpt(raw []byte, sigs *sigCache) (*Excerpt, error) {
 	if !ok {
 		return nil, invalid("excerpt: a proof of %d hashes does not fit %d indexes of %d", len(x.proof), len(x.indexes), x.count)
 	}
-	if !sigs.verify(x.committee, x.signer, x.count, b.root(), &x.signature) {
+	if !sigs.verify(x.committee, x.signer, x.count, b.root, &x.signature) {
 		return nil, invalid("excerpt of %d votes: signature of validator %d does not verify", len(x.ids), x.signer)
 	}
 	x.tree.get(func() *partialTree { return b }) // a payee builds the certificates next
@@ -119,77 +134,16 @@ func (x *Excerpt) IDs() []ID { return x.ids }
 
 // Certificate returns the portable vote for the i-th tx id.
 func (x *Excerpt) Certificate(i int) *Certificate {
-	b := x.tree.get(func() *partialTree {
-		b, _ := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof) // the proof was verified
-		return b
+	return &Certificate{x.committee, x.ids[i], x.body(i, newPath(x.count))}
+}
+
+// body returns the certificate of the i-th tx id, with its path appended to path.
+func (x *Excerpt) body(i int, path []common.Hash) certificateBody {
+	t := x.tree.get(func() *partialTree {
+		t, _ := x.committee.traits.merkle.partialTree(x.indexes, x.ids, x.count, x.proof) // the proof was verified
+		return t
 	})
-	return &Certificate{x.committee, x.ids[i], certificateBody{
-		Signer: uint64(x.signer), Index: uint64(x.indexes[i]), Count: uint64(x.count), Path: b.path(int(x.indexes[i])), Signature: x.signature,
-	}}
-}
-
-// partialTree holds the nodes of a batch's Merkle tree that follow from some leaves and a proof. The levels run from
-// the leaves to the root, and each is sorted by index.
-type partialTree [][]treeNode
-
-type treeNode struct {
-	index int
-	hash  common.Hash
-}
-
-// partialTree reports false if the proof has too few or too many hashes.
-func (h *merkleHasher) partialTree(indexes []uint16, ids []ID, count int, proof []common.Hash) (*partialTree, bool) {
-	level := make([]treeNode, len(ids))
-	for i, id := range ids {
-		level[i] = treeNode{int(indexes[i]), h.leaf(id)}
-	}
-	out := make(partialTree, 0, maxLevels)
-	for w := count; w > 1; w = (w + 1) / 2 {
-		full := make([]treeNode, 0, min(2*len(level), w))
-		next := level[:0] // each node is read before it is overwritten
-		for i := 0; i < len(level); i++ {
-			n := level[i]
-			sibling := n.index ^ 1
-			if sibling >= w { // an odd last node moves up unchanged
-				full, next = append(full, n), append(next, treeNode{n.index / 2, n.hash})
-				continue
-			}
-			var other common.Hash
-			if i+1 < len(level) && level[i+1].index == sibling {
-				i++
-				other = level[i].hash
-			} else if len(proof) > 0 {
-				other, proof = proof[0], proof[1:]
-			} else {
-				return nil, false
-			}
-			left, right := n.hash, other
-			if sibling < n.index {
-				left, right = right, left
-			}
-			full = append(full, treeNode{n.index &^ 1, left}, treeNode{n.index | 1, right})
-			next = append(next, treeNode{n.index / 2, h.node(left, right)})
-		}
-		out = append(out, full)
-		level = next
-	}
-	out = append(out, level)
-	return &out, len(proof) == 0
-}
-
-func (b *partialTree) root() common.Hash { return (*b)[len(*b)-1][0].hash }
-
-// path returns the siblings from one of the tree's leaves up to the root.
-func (b *partialTree) path(index int) []common.Hash {
-	path := make([]common.Hash, 0, len(*b)-1)
-	for _, level := range (*b)[:len(*b)-1] {
-		i := sort.Search(len(level), func(i int) bool { return level[i].index >= index^1 })
-		if i < len(level) && level[i].index == index^1 {
-			path = append(path, level[i].hash)
-		}
-		index /= 2
-	}
-	return path
+	return certificateBody{uint64(x.signer), uint64(x.indexes[i]), uint64(x.count), t.appendPath(path, i), x.signature}
 }
 
 // appendHashString appends the RLP string of the concatenated hashes.

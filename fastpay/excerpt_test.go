@@ -15,12 +15,14 @@ func TestExcerptProvesTheSameVotesAsItsBatch(t *testing.T) {
 		for _, some := range []int{1, 2, size / 2, size} {
 			indexes := rng.Perm(size)[:min(max(some, 1), size)]
 			slices.Sort(indexes)
-			x, err := n.ParseExcerpt(batch.Excerpt(indexes).Encode())
+			encoded := batch.Excerpt(indexes).Encode()
+			equal(t, "appended excerpt", string(batch.AppendExcerpt([]byte("x"), indexes)), "x"+string(encoded))
+			x, err := n.ParseExcerpt(encoded)
 			noError(t, err)
 			equal(t, "signer", x.Signer(), 2)
 			for i, index := range indexes {
 				equal(t, "id", x.IDs()[i], batch.IDs()[index])
-				if i < 40 && !slices.Equal(x.Certificate(i).Encode(), batch.Certificate(index).Encode()) {
+				if !slices.Equal(x.Certificate(i).Encode(), batch.Certificate(index).Encode()) {
 					t.Fatalf("batch of %d, excerpt of %d: the certificate at place %d is another one", size, len(indexes), index)
 				}
 			}

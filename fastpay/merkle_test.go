@@ -55,7 +55,7 @@ func TestMerkleTreeIsTheOneOfSection1(t *testing.T) {
 		root := slowRoot(leaves)
 		equal(t, "root", tree.root(), root)
 		for i, id := range ids {
-			path := tree.path(i)
+			path := tree.appendPath(newPath(len(tree[0])), i)
 			if often := n <= 40 || i%31 == 0 || i == n-1; often && !slices.Equal(path, slowPath(leaves, i)) {
 				t.Errorf("%d leaves: path of leaf %d is not that of section 1", n, i)
 			}
@@ -78,7 +78,7 @@ func TestMerklePathProvesNothingElse(t *testing.T) {
 			return ok && got == root
 		}
 		for i, id := range ids {
-			path := tree.path(i)
+			path := tree.appendPath(newPath(len(tree[0])), i)
 			if proves(ids[(i+1)%n], i, n, path) && n > 1 {
 				t.Errorf("%d leaves: path of %d proves another payment", n, i)
 			}

@@ -125,28 +125,27 @@ func verifyQC(c *Committee, body qcBody, held Memory, sigs *sigCache) (*QC, erro
 // NewQC assembles a QC from verified certificates for tx, which may be in any order and contain duplicates. It uses
 // just enough of them, the heaviest validators first. It returns nil if their weight is below the quorum.
 func NewQC(c *Committee, tx *Tx, certificates []*Certificate) *QC {
-	byWeight := slices.Clone(certificates)
-	slices.SortStableFunc(byWeight, func(a, b *Certificate) int {
-		return cmp.Or(cmp.Compare(c.Weight(b.Signer()), c.Weight(a.Signer())), a.Signer()-b.Signer())
-	})
-	qc := &QC{committee: c, tx: tx}
-	seen := make(map[int]bool)
-	for _, cert := range byWeight {
-		if cert.id != tx.id || cert.committee.ID() != c.ID() || seen[cert.Signer()] {
-			continue
-		}
-		if qc.weight >= c.Quorum() {
-			break
-		}
-		seen[cert.Signer()] = true
-		qc.certificates = append(qc.certificates, cert)
-		qc.weight += c.Weight(cert.Signer())
-	}
-	if qc.weight < c.Quorum() || tx.CommitteeID() != c.ID() {
+	votes := slices.DeleteFunc(slices.Clone(certificates), func(cert *Certificate) bool { return cert.id != tx.id || cert.committee.ID() != c.ID() })
+	votes, weight := leastQuorum(c, votes, (*Certificate).Signer)
+	if weight < c.Quorum() || tx.CommitteeID() != c.ID() {
 		return nil
 	}
-	slices.SortFunc(qc.certificates, func(a, b *Certificate) int { return a.Signer() - b.Signer() })
-	return qc
+	return &QC{c, tx, votes, weight}
+}
+
+// leastQuorum selects votes of distinct validators, the heaviest first, until they form a quorum. It returns them ordered
+// by signer index, with their weight. It overwrites votes.
+func leastQuorum[V any](c *Committee, votes []V, signer func(V) int) (selected []V, weight uint64) {
+	slices.SortStableFunc(votes, func(a, b V) int {
+		return cmp.Or(cmp.Compare(c.Weight(signer(b)), c.Weight(signer(a))), signer(a)-signer(b))
+	})
+	votes = slices.CompactFunc(votes, func(a, b V) bool { return signer(a) == signer(b) })
+	n := 0
+	for ; n < len(votes) && weight < c.Quorum(); n++ {
+		weight += c.Weight(signer(votes[n]))
+	}
+	slices.SortFunc(votes[:n], func(a, b V) int { return signer(a) - signer(b) })
+	return slices.Clip(votes[:n]), weight
 }
 
 // Tx returns the payment.
@@ -164,20 +163,27 @@ func (q *QC) Weight() uint64 { return q.weight }
 // Encode returns the canonical bytes.
 func (q *QC) Encode() []byte { return q.appendTo(nil) }
 
-// sizes returns the lengths of the contents of the QC's list and of its list of certificates.
-func (q *QC) sizes() (content, certificates int) {
+// certificatesSize returns the length of the encodings of the certificates.
+func (q *QC) certificatesSize() (size int) {
 	for _, c := range q.certificates {
-		certificates += listSize(c.body.contentSize())
+		size += listSize(c.body.contentSize())
 	}
-	return 33 + q.tx.Size() + listSize(certificates), certificates
+	return size
 }
 
 func (q *QC) appendTo(dst []byte) []byte {
-	content, certificates := q.sizes()
-	dst = appendList(slices.Grow(dst, listSize(content)), content)
-	dst = appendList(q.tx.AppendTo(appendString(dst, q.committee.id[:])), certificates)
+	dst = startQC(dst, q.tx, q.certificatesSize())
 	for _, c := range q.certificates {
 		dst = c.body.appendTo(dst)
 	}
 	return dst
 }
+
+// startQC appends a QC up to the encodings of its certificates, and makes room for their given length.
+func startQC(dst []byte, tx *Tx, certificates int) []byte {
+	content := qcContentSize(tx, certificates)
+	dst = appendList(slices.Grow(dst, listSize(content)), content)
+	return appendList(tx.AppendTo(appendString(dst, tx.env.CommitteeID[:])), certificates)
+}
+
+func qcContentSize(tx *Tx, certificates int) int { return 33 + tx.Size() + listSize(certificates) }

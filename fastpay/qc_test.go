@@ -121,6 +121,36 @@ func TestNewQCTakesJustEnough(t *testing.T) {
 	noError(t, err)
 }
 
+// EncodeQC selects and encodes the same votes as a QC value, in whichever form they have arrived.
+func TestEncodeQCEqualsTheEncodedQC(t *testing.T) {
+	rng := rand.New(rand.NewPCG(7, 7))
+	for _, weights := range [][]uint64{equalWeights(4), {1, 1, 5, 1, 6}, equalWeights(20)} {
+		n := newNetwork(t, weights...)
+		tx, b := n.pay(t, 0, 1, 50), NewBoard(n.Rules, DefaultBoardLimits())
+		noError(t, b.AddTx(tx))
+		item, _ := b.Item(tx.ID())
+		for form, signer := range rng.Perm(len(weights)) {
+			batch := n.batch(t, n.c, signer, append(ids(rng.IntN(MaxBatch)), tx.ID())...)
+			index, _ := batch.indexOf(tx.ID())
+			switch form % 3 {
+			case 0:
+				noError(t, b.AddBatch(batch))
+			case 1:
+				noError(t, b.AddExcerpt(batch.Excerpt([]int{index})))
+			default:
+				noError(t, b.AddCertificate(batch.Certificate(index)))
+			}
+			var want []byte
+			if qc, proved := b.QC(tx.ID()); proved {
+				want = qc.Encode()
+			}
+			equal(t, "encoding", string(item.EncodeQC()), string(want))
+		}
+		_, err := n.ParseQC(item.EncodeQC())
+		noError(t, err)
+	}
+}
+
 func TestNewQCIgnoresForeignVotesAndNeedsAQuorum(t *testing.T) {
 	n := newNetwork4(t)
 	tx, other := n.pay(t, 0, 1, 50), n.pay(t, 0, 1, 51)

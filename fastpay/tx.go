@@ -291,8 +291,7 @@ func (p Payment) Size() int { return listSize(p.Tx.Size() + listSize(p.parentsSi
 
 func (p Payment) parentsSize() (size int) {
 	for _, qc := range p.Parents {
-		content, _ := qc.sizes()
-		size += listSize(content)
+		size += listSize(qcContentSize(qc.tx, qc.certificatesSize()))
 	}
 	return size
 }

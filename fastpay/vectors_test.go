@@ -259,7 +259,7 @@ func vectorOfBatch(c *Committee, ids []ID) batchVector {
 	tree := accountTraits.merkle.tree(ids)
 	v := batchVector{CommitteeID: c.ID(), Key: []byte(c.Key(0)), IDs: ids, Leaves: tree[0], Nodes: tree[1:], Root: tree.root()}
 	for i := range ids {
-		v.Paths = append(v.Paths, tree.path(i))
+		v.Paths = append(v.Paths, tree.appendPath(newPath(len(tree[0])), i))
 	}
 	v.Digest = BatchDigest(c.ID(), c.Key(0), len(ids), v.Root)
 	return v

@@ -77,32 +77,39 @@ type refusalBody struct {
 
 // newsParts holds the parts of a message to a wallet.
 type newsParts struct {
-	payments []*fastpay.Tx
-	votes    [][]byte
-	refusals []*Refusal
+	updates  []update
 	missed   uint64
 	accounts uint64
 }
 
+// usualItem is a size that nearly all encoded payments and excerpts stay below.
+const usualItem = 8 << 10
+
 // frame returns the message with its length prefix, in a buffer that the caller may return to the pool.
 func (p *newsParts) frame() []byte {
-	w := rlp.NewEncoderBuffer(nil)
+	w, scratch := rlp.NewEncoderBuffer(nil), pool.Get(usualItem)
+	defer pool.Put(scratch)
 	all := w.List()
 	list := w.List()
-	var scratch [512]byte
-	for _, tx := range p.payments {
-		_, _ = w.Write(tx.AppendTo(scratch[:0])) // writing to a buffer cannot fail
+	for _, u := range p.updates {
+		if u.tx != nil {
+			_, _ = w.Write(u.tx.AppendTo(scratch[:0])) // writing to a buffer cannot fail
+		}
 	}
 	w.ListEnd(list)
 	list = w.List()
-	for _, excerpt := range p.votes {
-		_, _ = w.Write(excerpt)
+	for _, u := range p.updates {
+		if u.votes != nil {
+			_, _ = w.Write(u.votes.AppendTo(scratch[:0]))
+		}
 	}
 	w.ListEnd(list)
 	list = w.List()
-	for _, r := range p.refusals {
-		body := newRejectBody(&r.Reject)
-		_, _ = w.Write(wire.Encode(&refusalBody{ID: r.Tx.ID(), Code: body.Code, Text: body.Text, Retryable: body.Retryable}))
+	for _, u := range p.updates {
+		if r := u.refusal; r != nil {
+			body := newRejectBody(&r.Reject)
+			_, _ = w.Write(wire.Encode(&refusalBody{ID: r.Tx.ID(), Code: body.Code, Text: body.Text, Retryable: body.Retryable}))
+		}
 	}
 	w.ListEnd(list)
 	w.WriteUint64(p.missed)

@@ -40,12 +40,15 @@ type subscriber struct {
 // update is one queued item. Exactly one of tx, votes and refusal is set.
 type update struct {
 	tx      *fastpay.Tx
-	votes   interface{ Encode() []byte } // a *fastpay.Excerpt or a *lazyExcerpt
+	votes   excerpt
 	refusal *Refusal
 
 	payments int // number of votes or rejections; 0 for a tx, which accompanies its vote
 	bytes    int // approximate encoded size
 }
+
+// excerpt is a *fastpay.Excerpt or a *lazyExcerpt.
+type excerpt interface{ AppendTo(dst []byte) []byte }
 
 // voteBytes is the approximate encoded size of a vote. proofBytes is that of an excerpt without its votes, or of a
 // rejection without its text.
@@ -70,14 +73,14 @@ func (w *subscriber) confirm(accounts int) {
 }
 
 // sendVotes queues an excerpt of votes together with those of their payments that the subscriber can verify.
-func (w *subscriber) sendVotes(payments []*fastpay.Tx, excerpt interface{ Encode() []byte }, votes int) {
+func (w *subscriber) sendVotes(payments []*fastpay.Tx, x excerpt, votes int) {
 	news := make([]update, 0, len(payments)+1)
 	for _, tx := range payments {
 		if w.escapes.Load() || !tx.HasEscapes() {
 			news = append(news, update{tx: tx, bytes: tx.Size()})
 		}
 	}
-	w.enqueue(append(news, update{votes: excerpt, payments: votes, bytes: proofBytes + voteBytes*votes})...)
+	w.enqueue(append(news, update{votes: x, payments: votes, bytes: proofBytes + voteBytes*votes})...)
 }
 
 func (w *subscriber) sendRefusal(r *Refusal) {
@@ -148,8 +151,8 @@ func (w *subscriber) write(ctx context.Context, to io.Writer) error {
 // take removes as many updates from the queue as fit into one message. It returns false if there is nothing to send.
 func (w *subscriber) take() (*newsParts, bool) {
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	if len(w.queue) == 0 && !w.mustConfirm {
-		w.mu.Unlock()
 		return nil, false
 	}
 	p := &newsParts{missed: w.missed, accounts: uint64(w.accountCount)}
@@ -161,20 +164,9 @@ func (w *subscriber) take() (*newsParts, bool) {
 		n++
 	}
 	w.resize(w.bytes - (size - proofBytes))
-	taken := w.queue[:n:n]
+	p.updates = w.queue[:n:n]
 	if w.queue = w.queue[n:]; len(w.queue) == 0 {
 		w.queue = nil // releases the backing array
-	}
-	w.mu.Unlock()
-	for i := range taken {
-		switch t := &taken[i]; {
-		case t.tx != nil:
-			p.payments = append(p.payments, t.tx)
-		case t.votes != nil:
-			p.votes = append(p.votes, t.votes.Encode())
-		default:
-			p.refusals = append(p.refusals, t.refusal)
-		}
 	}
 	return p, true
 }

@@ -195,7 +195,7 @@ type lazyExcerpt struct {
 	indexes []int // ascending
 }
 
-func (c *lazyExcerpt) Encode() []byte { return c.batch.Excerpt(c.indexes).Encode() }
+func (c *lazyExcerpt) AppendTo(dst []byte) []byte { return c.batch.AppendExcerpt(dst, c.indexes) }
 
 // sendRefusals queues rejections for the payers' subscribers.
 func (f *subscriberSet) sendRefusals(refusals []Refusal) {

@@ -62,7 +62,7 @@ func TestEscapedSignatureIsPushedOnlyOnRequest(t *testing.T) {
 		f.add(shop, []common.Address{plain.Recipient()}, body.Relay)
 		f.sendVotes(w.BatchOf(0, txs...), txs, false)
 		parts, _ := shop.take()
-		require.Len(t, parts.payments, want)
-		require.Equal(t, plain.Encode(), parts.payments[0].Encode())
+		require.Len(t, parts.updates, want+1) // and their votes
+		require.Equal(t, plain.Encode(), parts.updates[0].tx.Encode())
 	}
 }

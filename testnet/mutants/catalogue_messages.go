@@ -35,7 +35,7 @@ var formats = []mutant{
 		file("fastpay/certificate.go").never("verifyCertificate", "body.Index >= body.Count")),
 	behavior("vote-path", "1: every element of a path is used", file("fastpay/merkle.go").before("fold", "return node,", "path = nil")),
 	behavior("signer-range", "1: a signer index is that of a member", committee.first("signer", "i %= uint64(c.Len())")),
-	behavior("qc-minimal", "1: peers assemble just enough certificates", qc.never("NewQC", "qc.weight >= c.Quorum()")),
+	behavior("qc-minimal", "1: peers assemble just enough certificates", qc.always("leastQuorum", "weight < c.Quorum()")),
 	behavior("evidence-created", "1: a peer that holds two payments for a slot creates evidence", boardVotes.first("convictPayer", "return")),
 	behavior("evidence-of-votes", "1: a peer that holds two CertBatches for a slot creates evidence", boardVotes.skip("addVote", "b.addOwnEvidence(e)")),
 	behavior("head-conflict", "1: a Head that contradicts a final block is counted", file("p2p/replica/forks.go").first("compareHead", "return")),

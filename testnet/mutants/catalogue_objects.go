@@ -4,7 +4,7 @@ package main
 var (
 	trustQC = boardVotes.before("AddQC", "if known {", `if !rec.proved() { rec.weight = rec.committee.Quorum();
 		if !rec.final { b.toggleProof(rec) }; b.paths.resolved(rec); b.certify(rec); b.markChanged(rec) }`)
-	assembleAnyQC = qc.never("NewQC", "qc.weight < c.Quorum()")
+	assembleAnyQC = qc.never("NewQC", "weight < c.Quorum()")
 )
 
 // objects are the mutants of section 1.

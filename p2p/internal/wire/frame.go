@@ -97,15 +97,16 @@ func SplitList(what string, list []byte, limit int) ([]rlp.RawValue, error) {
 	if len(rest) != 0 {
 		return nil, fmt.Errorf("%w: %s has trailing bytes", ErrMalformed, what)
 	}
-	var values []rlp.RawValue
+	count, err := rlp.CountValues(content)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrMalformed, what, err)
+	}
+	if count > limit {
+		return nil, fmt.Errorf("%w: %s has more than %d values", ErrMalformed, what, limit)
+	}
+	values := slices.Grow([]rlp.RawValue(nil), count)
 	for len(content) > 0 {
-		if len(values) == limit {
-			return nil, fmt.Errorf("%w: %s has more than %d values", ErrMalformed, what, limit)
-		}
-		_, _, rest, err := rlp.Split(content)
-		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrMalformed, what, err)
-		}
+		_, _, rest, _ := rlp.Split(content) // CountValues has checked it
 		values = append(values, content[:len(content)-len(rest)])
 		content = rest
 	}
