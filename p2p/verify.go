@@ -24,9 +24,10 @@ type verifier struct {
 
 // verification is a running or recent verification of a payment.
 type verification struct {
-	done sync.WaitGroup // waits until tx and err are set
-	tx   *fastpay.Tx
-	err  error
+	done    sync.WaitGroup // waits until tx and err are set
+	tx      *fastpay.Tx
+	err     error
+	invalid []byte // a copy of the bytes that err refers to
 }
 
 // maxVerifications limits the cache to half a second of payments at the highest rate. When it is full, the older half
@@ -67,6 +68,7 @@ func (v *verifier) start(raw []byte) *verification {
 
 	defer func() {
 		if s.err != nil {
+			s.invalid = bytes.Clone(raw)
 			v.forget(key, s) // a later attempt may succeed, for example once the committee is known
 		}
 		s.done.Done()
@@ -85,12 +87,16 @@ func (v *verifier) forget(key uint64, s *verification) {
 	}
 }
 
-// result waits for the verification that start has returned for raw. The hash is not cryptographic, so a payment counts as
-// verified only if it has the same bytes.
+// result waits for the verification that start has returned for raw. The hash is not cryptographic, so a result applies only
+// to the same bytes.
 func (v *verifier) result(s *verification, raw []byte) (*fastpay.Tx, error) {
 	s.done.Wait()
 	var scratch [512]byte
-	if s.err == nil && !bytes.Equal(s.tx.AppendTo(scratch[:0]), raw) {
+	verified := s.invalid
+	if s.err == nil {
+		verified = s.tx.AppendTo(scratch[:0])
+	}
+	if !bytes.Equal(verified, raw) {
 		return v.ParseTx(raw)
 	}
 	return s.tx, s.err

@@ -113,6 +113,9 @@ func TestCacheDoesNotTrustItsHash(t *testing.T) {
 	if _, err := v.result(cached, forged); !errors.Is(err, fastpay.InvalidFormat) {
 		t.Errorf("a forged payment: %v", err)
 	}
+	if _, err := v.result(v.start(forged), other.Encode()); err != nil {
+		t.Errorf("a valid payment gets the error of a forged one: %v", err)
+	}
 }
 
 // Items decode with and without parents' QCs, and with fields from a later version.
