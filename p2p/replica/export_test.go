@@ -26,3 +26,10 @@ func (r *Replica) HoldsStepLog(id fastpay.ID) (loaded bool) {
 	})
 	return loaded
 }
+
+// UnwrittenEvictions returns the number of evicted payments that the next saves will add to the history.
+func (r *Replica) UnwrittenEvictions() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.history.deferred) - r.history.taken
+}

@@ -25,7 +25,9 @@ type history struct {
 	searchHints map[uint64]uint64   // end of recent searches for a free position, by their start
 	changed     []fastpay.Item      // since the last save
 	finished    []fastpay.Item      // final payments in the last save
-	evicted     []fastpay.Gone      // since the last save
+	evicted     []fastpay.Gone      // since the last save, except for those in deferred
+	deferred    []eviction          // evicted payments whose stored entries lack only the evidence; the oldest first
+	taken       int                 // the number of them that the last save has written
 }
 
 // historyEntry is the stored form of a payment in the history.
@@ -213,7 +215,7 @@ func (p *history) entryOf(id fastpay.ID) (*historyEntry, uint64, error) {
 // restore fills a step log with the steps from an earlier run. A read error means that the store has failed, and the
 // steps are then treated as unknown.
 func (p *history) restore(r *Replica, i fastpay.Item, t *stepLog) {
-	e, position, err := p.entryOf(i.ID())
+	e, position, err := p.currentEntry(i.ID())
 	if err != nil {
 		logger.Errorw("cannot read a payment's timeline", "tx", i.ID(), "error", err)
 	}
@@ -269,36 +271,12 @@ func (e *historyEntry) fill(r *Replica, tx *fastpay.Tx, t *stepLog) *historyEntr
 	return e
 }
 
-// eviction is an evicted payment that has not been written to the history yet.
-type eviction struct {
-	fastpay.Gone
-	position uint64
-	entry    *historyEntry // nil if the stored entry is current
-}
-
-// save adds the changed entries to w, and returns the evicted payments for [history.saveEvicted]. Only save runs under
+// save adds the changed entries to w, and returns evicted payments for [history.saveEvicted]. Only save runs under
 // the Board's lock.
 func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 	clear(p.reserved) // the previous save has been applied
 	p.unloadFinished(r)
-	for _, g := range p.evicted {
-		l := eviction{Gone: g}
-		if t, loaded := g.Note().(*stepLog); loaded {
-			if t.position == 0 {
-				continue
-			}
-			l.position, l.entry = t.position, new(historyEntry).fill(r, g.Tx(), t)
-		} else if !p.owns(g.Tx()) {
-			continue
-		} else if position, unloaded := g.Note().(unloadedLog); unloaded {
-			l.position = uint64(position)
-		}
-		if stage, _ := g.Stage(); stage == "" { // it had no quorum, and anyone can create such payments for free
-			err = errors.Join(err, w.Delete(historyKey(l.position)), w.Delete(positionKey(g.Tx().ID())))
-			continue
-		}
-		left = append(left, l)
-	}
+	left, err = p.takeEvicted(r, w)
 	// These writes follow the deletions, because an evicted payment may have arrived again, with a new step log.
 	var entry historyEntry
 	for _, i := range p.changed {
@@ -314,7 +292,7 @@ func (p *history) save(r *Replica, w *Write) (left []eviction, err error) {
 		}
 	}
 	clear(p.changed)
-	p.changed, p.evicted = p.changed[:0], nil
+	p.changed = p.changed[:0]
 	return left, err
 }
 
@@ -337,38 +315,9 @@ func (p *history) put(w *Write, position uint64, e *historyEntry, indexed bool) 
 	return w.Set(positionKey(e.ID), binary.BigEndian.AppendUint64(nil, position))
 }
 
-// saveEvicted adds evicted payments that are final or have expired to w. They are stored permanently with their evidence.
-func (p *history) saveEvicted(w *Write, left []eviction) error {
-	var log []byte
-	for _, l := range left {
-		stage, evidence := l.Stage()
-		stored := l.entry == nil
-		if stored {
-			var err error
-			if l.position == 0 {
-				l.entry, l.position, err = p.entryOf(l.Tx().ID())
-			} else {
-				l.entry, err = p.entryAt(l.position)
-			}
-			if err != nil {
-				return err
-			}
-			if l.entry == nil {
-				return fmt.Errorf("store is damaged: payment %s has no history entry", l.Tx().ID())
-			}
-		}
-		log = l.AppendLog(log[:0])
-		l.entry.Evicted = &evictedEvidence{log, string(stage), string(evidence.Cause), evidence.Parent}
-		if err := p.put(w, l.position, l.entry, stored); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // record returns the record of an evicted payment.
 func (p *history) record(r *Replica, id fastpay.ID) (Record, bool) {
-	e, _, err := p.entryOf(id)
+	e, _, err := p.currentEntry(id)
 	if err != nil {
 		logger.Errorw("cannot read a payment from the history", "tx", id, "error", err)
 	}

@@ -235,6 +235,56 @@ func TestWalletKeepsEvictedPayments(t *testing.T) {
 	})
 }
 
+// A commit does not wait for all payments that a block has evicted, and none of them is lost or unknown meanwhile.
+func TestEvictionsAreWrittenInParts(t *testing.T) {
+	const payments = 100
+	for name, next := range map[string]func(*wallet, *fastpay.Tx){
+		"list":    func(*wallet, *fastpay.Tx) {},
+		"restart": func(a *wallet, _ *fastpay.Tx) { a.restart(false) },
+		"crash":   func(a *wallet, _ *fastpay.Tx) { a.restart(true) },
+		"a payment returns, and is evicted without a quorum": func(a *wallet, tx *fastpay.Tx) {
+			add(a.w.t, a.Replica, tx)
+			add(a.w.t, a.Replica, a.made(2, 0))
+			_, held := a.Tx(tx.ID())
+			require.False(a.w.t, held)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				limits := fastpay.DefaultBoardLimits()
+				limits.Settled, limits.Open = payments, 1
+				a := newWallet(newWorld(t), limits)
+				a.block()
+				var txs []*fastpay.Tx
+				for seq := range uint64(2 * payments) {
+					txs = append(txs, a.pay(1, seq))
+				}
+				time.Sleep(time.Second)
+				a.block(txs[:payments]...)
+				want := summaries(a.all(replica.Filter{Stage: fastpay.StageFinalized}))
+				a.block(txs[payments:]...)
+				require.Equal(t, payments, a.UnwrittenEvictions())
+
+				require.NoError(t, a.Commit(nil))
+				require.Greater(t, a.UnwrittenEvictions(), payments/2)
+				require.Less(t, a.UnwrittenEvictions(), payments)
+				for _, tx := range txs[:payments] {
+					rec, known := a.Record(tx.ID())
+					require.True(t, known)
+					require.Equal(t, fastpay.StageFinalized, rec.Stage)
+				}
+
+				next(a, txs[payments-1])
+				list := a.all(replica.Filter{Stage: fastpay.StageFinalized})
+				require.Len(t, list, 2*payments)
+				require.Equal(t, want, summaries(list[payments:]))
+				require.Zero(t, a.UnwrittenEvictions())
+				require.NoError(t, a.store.Close())
+			})
+		})
+	}
+}
+
 func TestFinalTimelineLeavesMemoryUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limits := fastpay.DefaultBoardLimits()

@@ -51,7 +51,7 @@ func (r *Replica) Records(f Filter) (Page, error) {
 	if r.history == nil {
 		return r.boardPage(f), nil
 	}
-	if err := r.save(nil, false); err != nil { // so that the list includes the newest payments
+	if err := r.saveAll(); err != nil { // so that the list includes the newest payments
 		return Page{}, err
 	}
 	lower, upper := historyKey(1), []byte{storekey.PeerHistory + 1}

@@ -117,16 +117,16 @@ func (p *pages) load(b *fastpay.Board, into *fastpay.Restored) error {
 
 // save writes the evidence and promises that were added since the last page. With sync it waits until they are on disk.
 // more, if not nil, is committed atomically with them.
-func (r *Replica) save(more *Write, sync bool) error {
+// It reports whether the history still lacks the evidence of evicted payments.
+func (r *Replica) save(more *Write, sync bool) (incomplete bool, err error) {
 	p := r.pages
 	if p == nil {
-		return nil
+		return false, nil
 	}
 	if more == nil {
 		more = p.store.NewWrite()
 	}
 	p.mu.Lock()
-	var err error
 	if r.cfg.VoteKey == nil {
 		err = r.cursors.save(more) // before TakeLog, so that the page has all payments that the cursors cover
 	}
@@ -136,7 +136,7 @@ func (r *Replica) save(more *Write, sync bool) error {
 	if r.history != nil {
 		var perr error
 		left, perr = r.history.save(r, more)
-		err = errors.Join(err, perr)
+		incomplete, err = r.history.incomplete(), errors.Join(err, perr)
 	}
 	r.mu.Unlock()
 	if len(left) > 0 {
@@ -148,7 +148,7 @@ func (r *Replica) save(more *Write, sync bool) error {
 	p.spare = log
 	if more.Empty() && !sync {
 		p.mu.Unlock()
-		return errors.Join(err, more.batch.Close()) // returns its buffer to Pebble's pool
+		return incomplete, errors.Join(err, more.batch.Close()) // returns its buffer to Pebble's pool
 	}
 	if err == nil {
 		err = p.store.apply(more, sync)
@@ -162,7 +162,16 @@ func (r *Replica) save(more *Write, sync bool) error {
 	} else if sync {
 		r.publish(drafts)
 	}
-	return err
+	return incomplete, err
+}
+
+// saveAll saves until the history is complete, without waiting for the disk.
+func (r *Replica) saveAll() error {
+	for {
+		if incomplete, err := r.save(nil, false); err != nil || !incomplete {
+			return err
+		}
+	}
 }
 
 // compact rewrites the Board's contents to new pages if most of the old pages are obsolete.
@@ -198,7 +207,7 @@ func (r *Replica) compact() error {
 			return err
 		}
 	}
-	if err := r.save(nil, false); err != nil { // saves the payments that were evicted in the meantime
+	if err := r.saveAll(); err != nil { // saves the payments that were evicted in the meantime
 		return err
 	}
 	// Delete the old pages last, so that they are intact after a crash.

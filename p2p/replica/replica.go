@@ -189,10 +189,16 @@ func (r *Replica) TakePromises() []*fastpay.Promise {
 
 // Commit makes all evidence and promises so far durable, with one disk sync. more, if not nil, is committed atomically
 // with them. An error is permanent, and the promises may or may not be on disk.
-func (r *Replica) Commit(more *Write) error { return r.save(more, true) }
+func (r *Replica) Commit(more *Write) error {
+	_, err := r.save(more, true)
+	return err
+}
 
-// Save writes all changes so far without waiting for the disk. The store's next sync makes them durable.
-func (r *Replica) Save() error { return r.save(nil, false) }
+// Save writes all evidence and promises so far without waiting for the disk. The store's next sync makes them durable.
+func (r *Replica) Save() error {
+	_, err := r.save(nil, false)
+	return err
+}
 
 // Draft records the promise of one of this peer's own payments. Sync does not serve the payment until [Replica.Commit]
 // has made it durable.
@@ -237,7 +243,7 @@ func (r *Replica) commit(before uint64) error {
 	proven := r.board.TakeProven()
 	gone := r.board.TakeGone()
 	if r.history != nil {
-		r.history.evicted = append(r.history.evicted, gone...)
+		r.history.evict(gone)
 	}
 	r.metrics.observeBoard(r.board) // drops do not change the version, but must be counted
 	if r.board.Version() == before && len(proven) == 0 && len(gone) == 0 {
@@ -321,7 +327,7 @@ func (r *Replica) runSaver(ctx context.Context) error {
 		if err := wake.Sleep(ctx, saveDelay); err != nil {
 			return err
 		}
-		err := r.save(nil, false)
+		err := r.saveAll()
 		if err == nil {
 			err = r.compact()
 		}

@@ -51,9 +51,11 @@ type Store struct {
 	broken chan struct{} // closed when the store fails
 	faults atomic.Int32  // consecutive background errors
 
-	// applyMu is held while Pebble applies a write, but not during the disk sync. After a disk failure Pebble may panic
-	// with its own lock held. The next writer must then see the failed store instead of waiting for that lock.
-	applyMu sync.Mutex
+	// One goroutine applies all writes, but does not wait for their syncs. After a disk failure Pebble may block it, or
+	// panic with its own lock held. The writers then see the failed store instead of waiting.
+	writes     chan pendingWrite
+	applied    chan struct{} // to the sender of the last write
+	stopWriter func()
 
 	applying, syncing wake.Progress
 
@@ -69,10 +71,16 @@ type Store struct {
 // directories are created and synced, because a crash could otherwise lose them with their synced files. The error
 // wraps [ErrStoreDamaged] if the store has lost synced data.
 func OpenStore(dir string, fs vfs.FS) (*Store, error) {
-	s := &Store{broken: make(chan struct{})}
+	s := &Store{broken: make(chan struct{}), writes: make(chan pendingWrite), applied: make(chan struct{})}
 	if err := s.open(dir, fs); err != nil {
 		return nil, fmt.Errorf("opening store %s: %w", dir, wrapCorruption(err))
 	}
+	s.stopWriter = sync.OnceFunc(func() { close(s.writes) })
+	go func() {
+		if err := <-guarded(s.runWriter); err != nil {
+			s.fail(err)
+		}
+	}()
 	return s, nil
 }
 
@@ -191,7 +199,7 @@ func syncDir(fs vfs.FS, dir string) error {
 func (s *Store) Close() error {
 	var unsaved error
 	if s.replica != nil {
-		if err := s.replica.save(nil, false); s.Failed() == nil {
+		if err := s.replica.saveAll(); s.Failed() == nil {
 			unsaved = err
 		}
 	}
@@ -200,6 +208,7 @@ func (s *Store) Close() error {
 	s.callsMu.Unlock()
 	closed := guarded(func() error {
 		s.calls.Wait()
+		s.stopWriter()
 		return s.db.Close()
 	})
 	select {
@@ -304,33 +313,61 @@ func (s *Store) await(w *Write, sync bool) error {
 	return w.batch.Close()
 }
 
+// pendingWrite is a write for [Store.runWriter].
+type pendingWrite struct {
+	batch *pebble.Batch
+	sync  bool
+}
+
 // apply makes the changes visible and queues them for the disk.
 func (s *Store) apply(w *Write, sync bool) error {
 	s.applying.Begin()
 	defer s.applying.End()
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
 	if err := s.enter(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
-	err := s.runOrFail(func() error {
-		if sync {
-			// Pebble does not sync an empty batch, but earlier commits depend on this sync.
-			if w.batch.Empty() {
-				if err := w.batch.LogData(nil, nil); err != nil {
-					return err
-				}
-			}
-			return s.db.ApplyNoSyncWait(w.batch, pebble.Sync)
-		}
-		return s.db.Apply(w.batch, pebble.NoSync)
-	})
-	if err != nil {
-		s.fail(err)
+	select {
+	case s.writes <- pendingWrite{w.batch, sync}:
+	case <-s.broken:
 		return s.Failed()
 	}
+	select {
+	case <-s.applied:
+		return nil
+	case <-s.broken:
+		return s.Failed()
+	}
+}
+
+// runWriter applies writes until the store is closed or fails.
+func (s *Store) runWriter() error {
+	for w := range s.writes {
+		if err := s.Failed(); err != nil {
+			return err
+		}
+		if err := w.applyTo(s.db); err != nil {
+			return err
+		}
+		select {
+		case s.applied <- struct{}{}:
+		case <-s.broken:
+		}
+	}
 	return nil
+}
+
+func (w pendingWrite) applyTo(db *pebble.DB) error {
+	if !w.sync {
+		return db.Apply(w.batch, pebble.NoSync)
+	}
+	// Pebble does not sync an empty batch, but earlier commits depend on this sync.
+	if w.batch.Empty() {
+		if err := w.batch.LogData(nil, nil); err != nil {
+			return err
+		}
+	}
+	return db.ApplyNoSyncWait(w.batch, pebble.Sync)
 }
 
 // runOrFail runs f with [guarded], but returns early if the store fails. Pebble blocks writes for as long as it cannot
