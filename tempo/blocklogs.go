@@ -71,7 +71,6 @@ type logQuery struct {
 	block *block
 	kind  int
 	logFilter
-	result json.RawMessage // nil if the bloom filter rules out such logs
 }
 
 // readBlocks returns the blocks with the given headers, including their outcomes. In the same request it reads the
@@ -92,14 +91,8 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 	if err := f.chain.runLogQueries(ctx, queries); err != nil {
 		return nil, err
 	}
-	if err := applyResults(queries); err != nil {
-		return nil, err
-	}
 	if err := f.chain.source.completeBlocks(ctx, f, blocks); err != nil {
 		return nil, err
-	}
-	for i := range blocks {
-		f.chain.cacheOutcomes(blocks[i].outcomes, final)
 	}
 	return blocks, nil
 }
@@ -166,35 +159,20 @@ func (b *block) accountQueries(kind int, filter logFilter, position int) []logQu
 // nonceLogSize is the approximate length of a NonceIncremented log in JSON.
 const nonceLogSize = 600
 
-// applyResults applies the logs in the results to their blocks. It handles every kind except senderTransferLogs.
-func applyResults(queries []logQuery) error {
-	touched := make(map[*block]*accountChanges)
-	for i := range queries {
-		q := &queries[i]
-		b := q.block
-		if touched[b] == nil {
-			touched[b] = new(accountChanges)
-		}
-		if q.kind == nonceLogs {
-			b.outcomes = slices.Grow(b.outcomes, len(q.result)/nonceLogSize)
-		}
-		if err := b.eachLog(q.result, func(log *types.Log) error { return b.applyLog(q.kind, log, touched[b]) }); err != nil {
-			return err
-		}
+// apply applies the query's result to its block.
+func (q *logQuery) apply(result json.RawMessage) error {
+	b := q.block
+	switch q.kind {
+	case senderTransferLogs:
+		return b.applyTransferLogs(result)
+	case nonceLogs:
+		b.outcomes = slices.Grow(b.outcomes, len(result)/nonceLogSize)
 	}
-	for b, t := range touched {
-		if len(t.accounts.list) > 0 {
-			b.touched, b.balances = t.accounts.list, t.balances.list
-		}
-	}
-	return nil
+	return b.eachLog(result, func(log *types.Log) error { return b.applyLog(q.kind, log) })
 }
 
-// eachLog calls visit for each log in the result of a query for the block. Any error is an [ErrBadAnswer].
+// eachLog calls visit for each log in the result of a query for the block.
 func (b *block) eachLog(result json.RawMessage, visit func(*types.Log) error) error {
-	if len(result) == 0 {
-		return nil
-	}
 	err := readLogs(jx.DecodeBytes(result), func(log *types.Log) error {
 		if log.BlockHash != b.Hash {
 			return fmt.Errorf("a log belongs to block %s", log.BlockHash)
@@ -202,12 +180,12 @@ func (b *block) eachLog(result json.RawMessage, visit func(*types.Log) error) er
 		return visit(log)
 	})
 	if err != nil {
-		return fmt.Errorf("logs of block %s: %v: %w", b.Hash, err, ErrBadAnswer)
+		return fmt.Errorf("logs of block %s: %w", b.Hash, err)
 	}
 	return nil
 }
 
-func (b *block) applyLog(kind int, log *types.Log, touched *accountChanges) error {
+func (b *block) applyLog(kind int, log *types.Log) error {
 	switch kind {
 	case nonceLogs:
 		use, ok := parseNonceOutcome(log, b.Header)
@@ -219,7 +197,7 @@ func (b *block) applyLog(kind int, log *types.Log, touched *accountChanges) erro
 		}
 		b.outcomes = append(b.outcomes, use)
 	case vaultLogs:
-		return b.applyVaultLog(log, touched)
+		return b.applyVaultLog(log)
 	case registryLogs, tokenPolicyLogs, newVaultLogs:
 		b.policies.add(log)
 	case sentLogs, receivedLogs:
@@ -228,10 +206,10 @@ func (b *block) applyLog(kind int, log *types.Log, touched *accountChanges) erro
 			return nil
 		}
 		if kind == sentLogs {
-			touched.sent(&t)
+			b.changes.sent(&t)
 		}
 		if kind == receivedLogs || b.accounts == nil {
-			touched.received(&t)
+			b.changes.received(&t)
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -46,22 +47,21 @@ func (p *httpTransport) close() {
 }
 
 // roundTrip implements [transport].
-func (p *httpTransport) roundTrip(ctx context.Context, queries []query, responses []response) error {
+func (p *httpTransport) roundTrip(ctx context.Context, queries []query, responses []response) (body []byte, err error) {
 	if p.closing.Err() != nil {
-		return errClosed
+		return nil, errClosed
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(p.closing, cancel)()
 	request, err := writeRequest(queries)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	text, err := p.post(ctx, request)
-	if err != nil {
-		return err
+	if body, err = p.post(ctx, request); err != nil {
+		return nil, err
 	}
-	return readResponses(text, responses)
+	return body, readResponses(body, responses)
 }
 
 // tooLarge stands for status 413 without a JSON-RPC error, as a proxy sends it.
@@ -115,6 +115,30 @@ func (p *httpTransport) post(ctx context.Context, request []byte) ([]byte, error
 	return nil, errors.New(response.Status) // the body is usually an HTML page
 }
 
+// spareBodies holds the memory of earlier responses of at least largeBody bytes, as *[]byte. The logs of a busy block take
+// megabytes.
+var spareBodies sync.Pool
+
+const largeBody = 64 << 10
+
+// newBody returns memory for a response of the given size. Its contents are undefined.
+func newBody(size int) []byte {
+	if size < largeBody {
+		return make([]byte, size)
+	}
+	if spare, ok := spareBodies.Get().(*[]byte); ok && cap(*spare) >= size {
+		return (*spare)[:size]
+	}
+	return make([]byte, size, size+size/4) // the next block may be larger
+}
+
+// releaseBody makes the memory of a response available to [newBody].
+func releaseBody(body []byte) {
+	if len(body) >= largeBody {
+		spareBodies.Put(new(body))
+	}
+}
+
 // readBody reads a response body completely, which allows the connection to be reused.
 func readBody(response *http.Response) ([]byte, error) {
 	if whole, ok := response.Body.(bufferedBody); ok {
@@ -124,7 +148,7 @@ func readBody(response *http.Response) ([]byte, error) {
 		return nil, fmt.Errorf("the response has %d bytes, the limit is %d", response.ContentLength, maxMessage)
 	}
 	if response.ContentLength >= 0 {
-		text := make([]byte, response.ContentLength)
+		text := newBody(int(response.ContentLength))
 		_, err := io.ReadFull(response.Body, text)
 		return text, err
 	}

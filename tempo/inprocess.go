@@ -54,7 +54,7 @@ func (w *responseBuffer) WriteHeader(status int) { w.status = status }
 // Write implements [http.ResponseWriter].
 func (w *responseBuffer) Write(text []byte) (int, error) {
 	if size, err := strconv.Atoi(w.header.Get("Content-Length")); w.text == nil && err == nil && size > len(text) {
-		w.text = make([]byte, 0, size)
+		w.text = newBody(size)[:0]
 	}
 	w.text = append(w.text, text...)
 	return len(text), nil

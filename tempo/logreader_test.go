@@ -1,6 +1,7 @@
 package tempo
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"testing"
@@ -38,11 +39,13 @@ func blockOfLogs(t testing.TB, payments int) (block Header, uses, moves []byte) 
 // readBlock applies logs to a block as a follower does.
 func readBlock(header Header, uses, moves, registry []byte) (*block, error) {
 	b := &block{Header: header}
-	err := applyResults([]logQuery{{block: b, kind: nonceLogs, result: uses}, {block: b, kind: registryLogs, result: registry}})
-	if err == nil {
-		err = b.applyTransferLogs(moves)
+	apply := func(kind int, result []byte) error {
+		if len(result) == 0 {
+			return nil
+		}
+		return decode(result, resultFunc((&logQuery{block: b, kind: kind}).apply))
 	}
-	return b, err
+	return b, cmp.Or(apply(nonceLogs, uses), apply(registryLogs, registry), apply(senderTransferLogs, moves))
 }
 
 // BenchmarkReadLogs measures how long a follower takes to parse a block's logs.

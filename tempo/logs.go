@@ -95,13 +95,13 @@ func (c *Chain) allLogs(ctx context.Context, filter logFilter, from, to uint64) 
 	return all, nil
 }
 
-// runLogQueries fills in the results of queries. It selects each block by hash, so a reorganisation cannot mix two
-// branches. It skips queries that the block's bloom filter rules out.
+// runLogQueries applies the results of queries to their blocks, in order. It selects each block by hash, so a reorganisation
+// cannot mix two branches. It skips queries that the block's bloom filter rules out.
 func (c *Chain) runLogQueries(ctx context.Context, queries []logQuery) error {
 	calls := make([]query, 0, len(queries))
 	for i := range queries {
 		if q := &queries[i]; q.mayMatch(q.block.bloom) {
-			calls = append(calls, query{"eth_getLogs", []any{q.in(q.block.Hash)}, &q.result})
+			calls = append(calls, query{"eth_getLogs", []any{q.in(q.block.Hash)}, resultFunc(q.apply)})
 		}
 	}
 	return c.batch(ctx, calls)

@@ -93,12 +93,13 @@ func connectedNode(client *rpc.Client) *node {
 	return n
 }
 
-// send sends one request. An error means that no response arrived.
-func (n *node) send(ctx context.Context, queries []query, timeout time.Duration) ([]response, error) {
+// send sends one request, like [transport.roundTrip].
+func (n *node) send(ctx context.Context, queries []query, timeout time.Duration) (_ []response, body []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	responses := make([]response, len(queries))
-	return responses, n.calls.roundTrip(ctx, queries, responses)
+	body, err = n.calls.roundTrip(ctx, queries, responses)
+	return responses, body, err
 }
 
 func (n *node) close() {

@@ -45,16 +45,6 @@ func cacheable(o *tx76.Outcome) bool {
 	return !o.Partial && len(o.Transfers)+len(o.Blocked) <= maxCachedTransfers
 }
 
-// markFinal records in the cache that the blocks of the outcomes are final.
-func (c *Chain) markFinal(outcomes []tx76.Outcome) {
-	for i := range outcomes {
-		o := &outcomes[i]
-		if known, ok := c.outcomes.Peek(o.Slot()); !ok || !known.final || known.BlockHash != o.BlockHash {
-			c.cacheOutcomes(outcomes[i:i+1], o.BlockNumber)
-		}
-	}
-}
-
 // outcomesAt returns the outcomes of slots that have been used as of block. It tries the cache, the store and then the
 // node's logs. For each slot it returns either an outcome or an error.
 func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {

@@ -189,6 +189,11 @@ func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Up
 		f.chain.metrics.reorgs.Inc()
 		f.chain.opts.Logger.Warnw("chain reorganisation replaced blocks", "first", cut[0].Number, "last", cut[len(cut)-1].Number)
 	}
+	for _, b := range added {
+		if b.Number > update.Finalized.Number {
+			f.chain.cacheOutcomes(b.outcomes, update.Finalized.Number)
+		}
+	}
 	update.Outcomes = outcomesIn(added)
 	update.FinalOutcomes = finalOutcomes(finalized)
 	update.Touched, update.Balances = changesIn(finalized)
@@ -198,7 +203,7 @@ func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Up
 		update.Leaving = append(update.Leaving, b.leaving...)
 		update.Followed = update.Followed.And(b.accounts)
 		update.blooms = append(update.blooms, b.bloom)
-		f.chain.markFinal(b.outcomes)
+		f.chain.cacheOutcomes(b.outcomes, b.Number)
 		f.chain.storeOutcomes(b.outcomes)
 	}
 	f.window.trim()
@@ -231,11 +236,11 @@ func changesIn(blocks []block) ([]common.Address, []tx76.BalanceChange) {
 		for i := range b.outcomes {
 			all.accounts.add(b.outcomes[i].Sender)
 		}
-		all.accounts.add(b.touched...)
+		all.accounts.add(b.changes.accounts.list...)
 		if len(blocks) == 1 {
-			return all.accounts.list, b.balances
+			return all.accounts.list, b.changes.balances.list
 		}
-		for _, c := range b.balances {
+		for _, c := range b.changes.balances.list {
 			all.balances.add(c.Account, c.Token, &c.In, &c.Out)
 		}
 	}

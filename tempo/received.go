@@ -183,9 +183,6 @@ func (c *Chain) completeReceived(ctx context.Context, found []Received) error {
 	if err := c.runLogQueries(ctx, queries); err != nil {
 		return err
 	}
-	if err := applyResults(queries); err != nil {
-		return err
-	}
 	used := make(map[common.Hash]tx76.Slot) // by transaction
 	for _, b := range blocks {
 		for i := range b.outcomes {

@@ -16,8 +16,8 @@ import (
 // about 25 MB; 100 payment receipts stay far below both. Batches shrink for a node with lower limits.
 const maxBatch = 100
 
-// query is one JSON-RPC call. into receives its result, and is a [resultReader] or a pointer for json.Unmarshal. If
-// into points to a pointer, a null result leaves that nil.
+// query is one JSON-RPC call. into receives its result, and is a [resultReader], a [resultFunc] or a pointer for
+// json.Unmarshal. If into points to a pointer, a null result leaves that nil.
 type query struct {
 	method string
 	args   []any
@@ -28,6 +28,9 @@ type query struct {
 type resultReader interface {
 	read(*jx.Decoder) error
 }
+
+// resultFunc processes the JSON of a result. It must not retain it.
+type resultFunc func(json.RawMessage) error
 
 // response is the raw result or the error of one query.
 type response struct {
@@ -92,7 +95,7 @@ func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, [
 	size := int(n.batch.Load())
 	for {
 		queries = queries[:min(len(queries), size)]
-		responses, failed := n.send(ctx, queries, c.opts.RequestTimeout)
+		responses, body, failed := n.send(ctx, queries, c.opts.RequestTimeout)
 		if len(queries) > 1 && (failed == nil && batchRejected(ctx, responses) || c.batchIgnored(ctx, n, failed)) {
 			size = len(queries) / 2
 			n.batch.Store(int32(size))
@@ -117,6 +120,7 @@ func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, [
 				errs[i] = fmt.Errorf("%s: %w", q.method, err)
 			}
 		}
+		releaseBody(body)
 		return len(queries), errs
 	}
 }
@@ -142,7 +146,7 @@ func (c *Chain) batchIgnored(ctx context.Context, n *node, failed error) bool {
 	if socket, ok := n.calls.(*rpcConn); !ok || socket.dial == nil || !errors.Is(failed, context.DeadlineExceeded) {
 		return false
 	}
-	responses, err := n.send(ctx, []query{{method: "eth_chainId"}}, c.opts.RequestTimeout/5)
+	responses, _, err := n.send(ctx, []query{{method: "eth_chainId"}}, c.opts.RequestTimeout/5)
 	if err != nil || responses[0].err != nil {
 		return false
 	}
@@ -152,8 +156,8 @@ func (c *Chain) batchIgnored(ctx context.Context, n *node, failed error) bool {
 
 func decode(result json.RawMessage, into any) (err error) {
 	switch into := into.(type) {
-	case *json.RawMessage:
-		*into = result
+	case resultFunc:
+		err = into(result)
 	case resultReader:
 		err = into.read(jx.DecodeBytes(result))
 	default:

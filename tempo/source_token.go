@@ -118,7 +118,7 @@ func (tokenSource) newBlockQueries(f *Follower, b *block) []logQuery {
 }
 
 func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery {
-	b.accounts, b.touched, b.balances = accounts, nil, nil // discard the results of a failed poll
+	b.accounts, b.changes = accounts, accountChanges{} // discard the results of a failed poll
 	filter := logFilter{Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransfer}}}
 	switch {
 	case len(f.cfg.Tokens) == 0:
@@ -157,11 +157,6 @@ func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []b
 	}
 	if err := s.chain.runLogQueries(ctx, queries); err != nil {
 		return err
-	}
-	for i := range queries {
-		if err := queries[i].block.applyTransferLogs(queries[i].result); err != nil {
-			return err
-		}
 	}
 	var unread []*tx76.Outcome
 	for i := range blocks {

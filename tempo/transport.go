@@ -16,7 +16,8 @@ type transport interface {
 	// connect opens the connection before the first request, if the transport has one.
 	connect(context.Context) error
 	// roundTrip sends the queries in one request and fills in their responses. An error means that no response arrived.
-	roundTrip(ctx context.Context, queries []query, responses []response) error
+	// The results may alias body, which the caller may pass to [releaseBody] when it has decoded them.
+	roundTrip(ctx context.Context, queries []query, responses []response) (body []byte, err error)
 	// close cancels pending requests and makes later ones fail.
 	close()
 }
@@ -28,10 +29,10 @@ func (l *rpcConn) connect(ctx context.Context) error {
 }
 
 // roundTrip implements [transport] with go-ethereum's client.
-func (l *rpcConn) roundTrip(ctx context.Context, queries []query, responses []response) error {
+func (l *rpcConn) roundTrip(ctx context.Context, queries []query, responses []response) (body []byte, err error) {
 	client, err := l.get(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	elems := make([]rpc.BatchElem, len(queries))
 	for i, q := range queries {
@@ -48,7 +49,7 @@ func (l *rpcConn) roundTrip(ctx context.Context, queries []query, responses []re
 			responses[i].err = errMissingResult
 		}
 	}
-	return err
+	return nil, err
 }
 
 // classify converts a transport error into an error of this package. ctx is the caller's context, so that its

@@ -121,10 +121,10 @@ func (m *vaultMove) outcome(log *types.Log, block Header) tx76.Outcome {
 }
 
 // applyVaultLog applies a Moved or Exiting log to the block.
-func (b *block) applyVaultLog(log *types.Log, touched *accountChanges) error {
+func (b *block) applyVaultLog(log *types.Log) error {
 	if len(log.Topics) == 3 && log.Topics[0] == topicExiting {
 		b.leaving = append(b.leaving, topicAddress(log, 2))
-		touched.accounts.add(topicAddress(log, 2))
+		b.changes.accounts.add(topicAddress(log, 2))
 		return nil
 	}
 	m, ok := parseVaultMove(log)
@@ -139,7 +139,7 @@ func (b *block) applyVaultLog(log *types.Log, touched *accountChanges) error {
 	t := Transfer{Token: m.token, From: m.from, To: m.to, Amount: m.amount}
 	debit := t
 	debit.Amount.Add(&m.amount, &m.fee)
-	touched.sent(&debit) // ignores the zero address
-	touched.received(&t)
+	b.changes.sent(&debit) // ignores the zero address
+	b.changes.received(&t)
 	return nil
 }

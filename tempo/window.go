@@ -18,10 +18,9 @@ type block struct {
 	Header
 	seen     time.Time // when this process first saw it
 	outcomes []tx76.Outcome
-	touched  []common.Address
-	balances []tx76.BalanceChange
+	changes  accountChanges
 	leaving  []common.Address // accounts that requested an exit from the vault or withdrew from it
-	accounts *tx76.Accounts   // the accounts that balances covers
+	accounts *tx76.Accounts   // the accounts whose balances changes covers
 	policies policyUpdates    // changes to the policies of followed tokens and of payees
 	bloom    *types.Bloom     // nil if the node omitted it
 }

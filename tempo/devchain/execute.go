@@ -114,7 +114,7 @@ func (x *executor) canPay(s *signedTx) bool {
 // include executes a transaction, charges its fee and adds it to the block.
 func (x *executor) include(s *signedTx) {
 	tx, token := s.tx, x.feeToken(s)
-	price := priceOf(tx, x.header.BaseFee.Uint64())
+	price := new(priceOf(tx, x.header.BaseFee.Uint64()))
 	// The fee for the whole gas limit is taken first, so that the calls cannot spend it.
 	deposit := tempo.Fee(tx.Gas, price)
 	x.move(token, s.payer, tempo.FeeManager, deposit) // cannot fail: canPay checked a price at least as high
@@ -134,7 +134,7 @@ func (x *executor) include(s *signedTx) {
 // burn includes a transaction whose fee cannot be paid. It consumes its nonce and all its gas, and no fee is charged.
 func (x *executor) burn(s *signedTx) {
 	x.consumeNonce(s)
-	x.add(s, x.feeToken(s), s.tx.Gas, false, priceOf(s.tx, x.header.BaseFee.Uint64()))
+	x.add(s, x.feeToken(s), s.tx.Gas, false, new(priceOf(s.tx, x.header.BaseFee.Uint64())))
 }
 
 // add appends a finished transaction and its receipt to the block.

@@ -38,10 +38,9 @@ func (c Config) baseFee(parent *types.Header) uint64 {
 }
 
 // priceOf returns a transaction's effective gas price: the base fee plus the tip, capped at its maximum fee.
-func priceOf(tx *tx76.Transaction, baseFee uint64) *uint256.Int {
-	price := new(uint256.Int).AddUint64(&tx.MaxPriorityFeePerGas, baseFee)
-	if price.Gt(&tx.MaxFeePerGas) {
-		price.Set(&tx.MaxFeePerGas)
+func priceOf(tx *tx76.Transaction, baseFee uint64) (price uint256.Int) {
+	if price.AddUint64(&tx.MaxPriorityFeePerGas, baseFee).Gt(&tx.MaxFeePerGas) {
+		return tx.MaxFeePerGas
 	}
 	return price
 }
@@ -61,7 +60,7 @@ func (b *block) tips(percentiles []float64) []hexutil.U256 {
 			txs = txs[1:]
 			gas += txs[0].receipt.GasUsed
 		}
-		tips[i] = hexutil.U256(*new(uint256.Int).SubUint64(priceOf(txs[0].tx, baseFee), baseFee))
+		tips[i] = hexutil.U256(*new(uint256.Int).SubUint64(new(priceOf(txs[0].tx, baseFee)), baseFee))
 	}
 	return tips
 }

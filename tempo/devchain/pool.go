@@ -85,10 +85,10 @@ func (p *pool) offer(s *signedTx, limit int, baseFee uint64) error {
 	if len(p.queue) <= limit {
 		return nil
 	}
-	least := p.queue[0]
+	least, lowest := p.queue[0], priceOf(p.queue[0].tx, baseFee)
 	for _, other := range p.queue[1:] {
-		if !priceOf(other.tx, baseFee).Gt(priceOf(least.tx, baseFee)) {
-			least = other
+		if price := priceOf(other.tx, baseFee); !price.Gt(&lowest) {
+			least, lowest = other, price
 		}
 	}
 	logger.Debugw("evicted the lowest-priced transaction from the full pool", "hash", least.hash, "sender", least.sender, "nonce", least.tx.Nonce)
@@ -113,7 +113,7 @@ func (x *executor) byPriority(waiting []*signedTx, done map[common.Hash]bool) it
 	return func(yield func(*signedTx) bool) {
 		left := make(map[slot]candidate, len(waiting))
 		for i, s := range waiting {
-			left[slotOf(s)] = candidate{s, priceOf(s.tx, x.header.BaseFee.Uint64()), i}
+			left[slotOf(s)] = candidate{s, new(priceOf(s.tx, x.header.BaseFee.Uint64())), i}
 		}
 		var next candidates
 		for at, c := range left {
