@@ -130,7 +130,7 @@ func (t *batch) accept(o *openOrder, f paymentState) error {
 	o.Number, o.State, o.Stage = b.nextOrder, Accepted, f.payment.Stage
 	b.nextOrder++
 	if f.qc != nil { // otherwise it is final and will not need to be restored
-		if err := t.putQC(o.storedOrder, f.qc); err != nil {
+		if err := t.putQC(o.storedOrder, f.committee, f.qc); err != nil {
 			return err
 		}
 	}

@@ -108,6 +108,7 @@ type Book struct {
 	added            []common.Address // new payees whose existing payments are still to be scanned
 	open             map[fastpay.ID]*openOrder
 	closed           map[fastpay.ID]struct{} // orders that were closed at startup and are still on the Board; nil after the first scan
+	finals           []paymentState          // of open orders that a later batch closes, the oldest first
 	waiting          map[fastpay.ID]*waiting
 	awaiting         []laneTransfer            // unbounded, but every entry costs its sender money
 	transfersOrdered bool                      // a transfer in a lane has become an order of its own, which is rare
@@ -118,6 +119,7 @@ type Book struct {
 	nextMessage      uint64
 	events           eventLog
 	kept             int
+	pruned           uint64        // all orders below this number are pruned
 	indexed          uint64        // the request index covers the orders below this number
 	maxLag           time.Duration // bounds the time from any order's payment to its acceptance
 
@@ -127,13 +129,15 @@ type Book struct {
 	stale        bool        // the Board has changed since the payments that wait for a limit were checked
 	rechecked    time.Time
 	outOfOrder   map[fastpay.ID]time.Time // payments that may have arrived before their predecessors, and since when
+	spareStates  []paymentState           // empty; memory for the next scan
 	awaitingText []fastpay.ID             // payments that are briefly deferred until their note text arrives
 }
 
 // openOrder is an accepted order whose payment can still change its stage.
 type openOrder struct {
 	*storedOrder
-	counted bool // included in outstanding
+	counted  bool // included in outstanding
+	deferred bool // listed in finals
 }
 
 // waiting is a payment that the policy has not accepted yet.
@@ -281,10 +285,11 @@ func (b *Book) step() (wait time.Duration, err error) {
 		}
 	}
 	t := b.newBatch()
-	for _, f := range g.states {
-		if err := t.update(f); err != nil {
-			return 0, err
-		}
+	if err := t.updateAll(g.states); err != nil {
+		return 0, err
+	}
+	if clear(g.states); cap(g.states) <= maxSpareStates {
+		b.spareStates = g.states[:0]
 	}
 	if err := t.commit(); err != nil {
 		return 0, err

@@ -1,7 +1,9 @@
 package orders_test
 
 import (
+	"encoding/binary"
 	"encoding/json"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -446,6 +449,45 @@ func TestOldOrdersAreForgotten(t *testing.T) {
 		list, err = s.book.List("", 10)
 		require.NoError(t, err)
 		require.Len(t, list, 2)
+		s.close()
+	})
+}
+
+// rangeStarts records where each search of the order positions starts.
+type rangeStarts struct {
+	orders.Store
+	numbers []uint64
+}
+
+func (s *rangeStarts) Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (bool, error)) error {
+	if lower[0] == storekey.ClientOrderPosition && len(lower) > 8 {
+		s.numbers = append(s.numbers, binary.BigEndian.Uint64(lower[1:]))
+	}
+	return s.Store.Range(lower, upper, backwards, visit)
+}
+
+// Pruning continues at the oldest order that it has left, even if it had to skip that one.
+func TestPruningDoesNotCrossItsDeletions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, searches := newWorld(t), new(rangeStarts)
+		w.cfg.Keep = 1
+		w.wrapStore = func(s orders.Store) orders.Store { searches.Store = s; return searches }
+		s := w.start(newReceiver())
+		s.block(0)
+		var txs []*fastpay.Tx
+		for payer := range 4 {
+			txs = append(txs, w.tx(payer, 5, ""))
+			s.certify(txs[payer])
+		}
+		for _, i := range []int{0, 2, 1, 3} {
+			s.block(0, w.settles(txs[i], w.height+1))
+			s.block(0)
+		}
+		require.Equal(t, []uint64{0, 1}, slices.Compact(searches.numbers))
+		list, err := s.book.List("", 10)
+		require.NoError(t, err)
+		require.Len(t, list, 1)
+		require.Equal(t, txs[3].ID(), list[0].ID)
 		s.close()
 	})
 }

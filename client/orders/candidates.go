@@ -21,10 +21,10 @@ const (
 	newRank  = math.MaxUint64
 )
 
-// candidates selects the payments that can become an order or change one, without duplicates. It also returns those that
-// the Board no longer has.
-func (b *Book) candidates(board *fastpay.Board, ids []fastpay.ID) (selected []candidate, evicted []fastpay.ID) {
-	seen := make(map[*fastpay.Tx]bool, len(ids))
+// candidates selects the payments that can become an order or change one, without duplicates. It also returns them as a set,
+// and the payments that the Board no longer has.
+func (b *Book) candidates(board *fastpay.Board, ids []fastpay.ID) (selected []candidate, seen map[*fastpay.Tx]bool, evicted []fastpay.ID) {
+	selected, seen = make([]candidate, 0, len(ids)), make(map[*fastpay.Tx]bool, len(ids))
 	for _, id := range ids {
 		if _, over := b.closed[id]; over {
 			continue
@@ -39,14 +39,14 @@ func (b *Book) candidates(board *fastpay.Board, ids []fastpay.ID) (selected []ca
 			seen[tx], selected = true, append(selected, candidate{tx, rank})
 		}
 	}
-	return selected, evicted
+	return selected, seen, evicted
 }
 
 // rank returns a payment's rank as a candidate, and reports whether it is one.
 func (b *Book) rank(board *fastpay.Board, tx *fastpay.Tx) (rank uint64, relevant bool) {
 	if o := b.open[tx.ID()]; o != nil {
 		stage := board.Stage(tx.ID())
-		return openRank, stage != o.Stage || stage.Terminal() // a failure can become final without changing the stage
+		return openRank, !o.deferred && (stage != o.Stage || stage.Terminal()) // a failure can become final without changing the stage
 	}
 	if w := b.waiting[tx.ID()]; w != nil {
 		return 1 + w.number, b.incoming(tx)
@@ -82,12 +82,8 @@ const orderingWait = 30 * time.Second
 // deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
 // That is the case if the predecessor's outcome has not been read from the node, or if the predecessor is unknown and
 // the wallet is still catching up.
-func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, behind bool, now time.Time) []candidate {
+func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, scanned map[*fastpay.Tx]bool, behind bool, now time.Time) []candidate {
 	left := make(map[common.Hash]bool) // lanes with a deferred payment
-	scanned := make(map[*fastpay.Tx]bool, len(candidates))
-	for _, c := range candidates {
-		scanned[c.tx] = true
-	}
 	return slices.DeleteFunc(candidates, func(c candidate) bool {
 		if c.rank == openRank || c.tx.Seq() == 0 {
 			return false

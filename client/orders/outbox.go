@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"container/list"
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -25,6 +26,9 @@ type queuedMessage struct {
 	fresh  *freshOrder // nil if the order must be read from the store
 }
 
+// urgent reports whether the receiver may have to act on the message at once. A final one only confirms an earlier message.
+func (m *queuedMessage) urgent() bool { return m.kind != KindFinal }
+
 // freshOrder is a copy of an order as it was just stored. It saves reading the order back to deliver a new message.
 type freshOrder struct {
 	storedOrder
@@ -34,10 +38,15 @@ type freshOrder struct {
 // maxFresh bounds the copies that a slow receiver can accumulate.
 const maxFresh = 1_024
 
-// queue is a non-empty queue of messages. Its other fields concern the first message.
+// queue is a non-empty queue of messages.
 type queue struct {
 	key      queueKey
 	messages []queuedMessage
+	urgent   int        // the number of them that are urgent
+	line     *list.List // in which it waits for its turn, or nil
+	place    *list.Element
+
+	// The following fields concern the first message.
 	busy     bool // an attempt is in progress
 	backoff  backoff
 	attempts int    // that have failed in this run
@@ -51,14 +60,17 @@ type outbox struct {
 	changed    wake.Signal // an attempt may be due, or due at another time
 	unrecorded wake.Signal // acknowledged is not empty
 
-	mu           sync.Mutex // guards the fields below and the queues; it is acquired after Book.mu
-	queues       map[queueKey]*queue
-	ready        []*queue            // idle queues that are not failing, in the order of their turns
-	failing      map[*queue]struct{} // queues whose first message has failed
-	length       int                 // messages in all queues
-	busy         int                 // attempts in progress
-	acknowledged []acknowledgement   // that are not stored yet
-	receiver     receiverState
+	mu     sync.Mutex // guards the fields below and the queues; it is acquired after Book.mu
+	queues map[queueKey]*queue
+	// Idle queues that are not failing wait in one of two lines, which take turns. A block creates a final message for
+	// every recent order, and the other kinds must not wait for all of those.
+	urgent, routine list.List
+	urgentWasLast   bool
+	failing         map[*queue]struct{} // queues whose first message has failed
+	length          int                 // messages in all queues
+	busy            int                 // attempts in progress
+	acknowledged    []acknowledgement   // that are not stored yet
+	receiver        receiverState
 }
 
 func newOutbox(m *metrics) *outbox {
@@ -75,13 +87,16 @@ func (o *outbox) add(key queueKey, m queuedMessage) {
 	q := o.queues[key]
 	if q == nil {
 		q = &queue{key: key}
-		o.queues[key], o.ready = q, append(o.ready, q)
+		o.queues[key] = q
 		o.changed.Notify()
 	}
 	if o.length++; o.length > maxFresh {
 		m.fresh = nil
 	}
-	q.messages = append(q.messages, m)
+	if q.messages = append(q.messages, m); m.urgent() {
+		q.urgent++
+	}
+	o.lineUp(q)
 	o.metrics.undelivered.Inc()
 }
 

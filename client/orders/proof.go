@@ -13,7 +13,7 @@ import (
 // after the network file has dropped that committee.
 
 func qcKey(order uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{storekey.ClientOrderQC}, order)
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 1+8), storekey.ClientOrderQC), order)
 }
 
 func committeeKey(id common.Hash) []byte {
@@ -38,11 +38,11 @@ func (b *Book) committee(id common.Hash) (*fastpay.Committee, error) {
 }
 
 // putQC stores the QC that all messages of an order carry.
-func (t *batch) putQC(s *storedOrder, qc *fastpay.QC) error {
-	s.committee, t.write[string(qcKey(s.Number))] = qc.Committee().ID(), qc.Encode()
+func (t *batch) putQC(s *storedOrder, c *fastpay.Committee, qc []byte) error {
+	s.committee, t.write[string(qcKey(s.Number))] = c.ID(), qc
 	stored, err := t.book.committee(s.committee)
 	if stored == nil {
-		t.write.set(committeeKey(s.committee), qc.Committee().Encode())
+		t.write.set(committeeKey(s.committee), c.Encode())
 	}
 	return err
 }
@@ -62,7 +62,7 @@ func (t *batch) moveQC(id fastpay.ID, s *storedOrder) error {
 		t.write.set(qcKey(s.Number), encoded)
 		return nil
 	}
-	return t.putQC(s, qc)
+	return t.putQC(s, qc.Committee(), qc.Encode())
 }
 
 // encodedQC returns the canonical bytes of an order's QC, or nil if it has none.

@@ -14,21 +14,27 @@ func (b *Book) prune() error {
 		return nil
 	}
 	needed := b.outbox.orders()
-	w, pruned := make(changes), 0
-	err := b.cfg.Store.Range([]byte{storekey.ClientOrderPosition}, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
-		id := fastpay.ID(key[9:])
+	w, pruned, skipped := make(changes), 0, false
+	// A search from the first key would cross all deletions that the store has not compacted yet.
+	first, next := numberKey(storekey.ClientOrderPosition, b.pruned, fastpay.ID{}), b.pruned
+	err := b.cfg.Store.Range(first, []byte{storekey.ClientOrderPosition + 1}, false, func(key, _ []byte) (bool, error) {
+		number, id := binary.BigEndian.Uint64(key[1:9]), fastpay.ID(key[9:])
 		if needed[id] || b.open[id] != nil {
+			skipped = true
 			return true, nil
+		}
+		if !skipped {
+			next = number + 1
 		}
 		pruned++
 		w.set(orderKey(id), nil)
 		w.remove(key)
-		w.remove(qcKey(binary.BigEndian.Uint64(key[1:9])))
+		w.remove(qcKey(number))
 		return pruned < excess, nil
 	})
 	if err != nil || len(w) == 0 {
 		return err
 	}
-	b.kept -= pruned
+	b.kept, b.pruned = b.kept-pruned, next
 	return b.cfg.Store.Put(w, false) // unsynced: a crash only delays the pruning
 }

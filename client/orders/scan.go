@@ -13,11 +13,12 @@ import (
 
 // paymentState is the Board's view of a payment to one of the accounts.
 type paymentState struct {
-	id      fastpay.ID
-	payee   common.Address
-	tx      *fastpay.Tx // nil for a transfer
-	qc      *fastpay.QC // nil if the wallet has none, or the payment cannot be accepted now
-	payment acceptance.Payment
+	id        fastpay.ID
+	payee     common.Address
+	tx        *fastpay.Tx        // nil for a transfer
+	qc        []byte             // encoded; nil if the wallet has none, or the payment cannot be accepted now
+	committee *fastpay.Committee // of qc
+	payment   acceptance.Payment
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
 	tooDeep bool // its pending predecessors alone exceed maxClosure, which only a block can change
@@ -30,6 +31,9 @@ type paymentState struct {
 
 // recheckInterval is the minimum time between checks of the payments that wait for a limit.
 const recheckInterval = 50 * time.Millisecond
+
+// maxSpareStates bounds the memory that one scan leaves for the next.
+const maxSpareStates = 1_024
 
 // scanResult is the result of one scan of the Board.
 type scanResult struct {
@@ -82,12 +86,11 @@ func (b *Book) scan() (result scanResult) {
 				result.wait, b.stale, b.rechecked = 0, false, now
 			}
 		}
-		var candidates []candidate
-		candidates, result.evicted = b.candidates(board, ids)
+		candidates, selected, evicted := b.candidates(board, ids)
 		// Order them under the same read, so that no payment can arrive in between and be overtaken.
 		sortCandidates(candidates)
-		candidates = b.deferOutOfOrder(board, candidates, behind, now)
-		result.states = make([]paymentState, len(candidates))
+		candidates = b.deferOutOfOrder(board, candidates, selected, behind, now)
+		result.states, result.evicted = slices.Grow(b.spareStates, len(candidates))[:len(candidates)], evicted
 		for i, c := range candidates {
 			result.states[i] = b.stateOf(board, c.tx)
 		}
@@ -132,8 +135,8 @@ func (b *Book) appendLimited(ids []fastpay.ID) (_, unshared []fastpay.ID) {
 // chain. Errors come from the store.
 func (b *Book) restorePayment(id fastpay.ID) error {
 	o := b.open[id]
-	if o == nil {
-		return nil // it was only waiting
+	if o == nil || o.deferred {
+		return nil // it was only waiting, or its outcome is known
 	}
 	encoded, err := b.encodedQC(o.storedOrder)
 	if err != nil {
@@ -173,7 +176,8 @@ func (b *Book) stateOf(board *fastpay.Board, tx *fastpay.Tx) paymentState {
 	}
 	// Assembling a QC is costly. The outstanding amounts and the capacity, which are added later, can only forbid acceptance.
 	if f.payment.Proved && b.cfg.Policy.Decide(f.payment, acceptance.Outstanding{}).Accepted {
-		f.qc, _ = board.QC(f.id) // it is proved
+		item, _ := board.Item(f.id) // it is proved
+		f.qc, f.committee = item.EncodeQC(), item.Committee()
 	}
 	return f
 }

@@ -76,8 +76,8 @@ func (o *outbox) begin(now time.Time) (a *attempt, wait time.Duration) {
 	case r.gone != nil, o.busy >= limit, len(o.acknowledged) >= maxUnrecorded:
 	case now.Before(r.retryAfter):
 		wait = r.retryAfter.Sub(now)
-	case len(o.ready) > 0:
-		q, o.ready = o.ready[0], o.ready[1:]
+	case o.urgent.Len()+o.routine.Len() > 0:
+		q = o.nextInLine()
 	default:
 		q, wait = o.nextRetry(now)
 	}
@@ -87,6 +87,33 @@ func (o *outbox) begin(now time.Time) (a *attempt, wait time.Duration) {
 	q.busy = true
 	o.busy++
 	return &attempt{q.messages[0], q}, 0
+}
+
+// lineUp puts a queue into the line for its messages, unless it is busy or failing. The caller holds mu.
+func (o *outbox) lineUp(q *queue) {
+	line := &o.routine
+	if q.urgent > 0 {
+		line = &o.urgent
+	}
+	if q.busy || q.attempts > 0 || q.line == line {
+		return
+	}
+	if q.line != nil {
+		q.line.Remove(q.place)
+	}
+	q.line, q.place = line, line.PushBack(q)
+}
+
+// nextInLine removes and returns the queue whose turn it is. The caller holds mu, and a queue must be waiting.
+func (o *outbox) nextInLine() *queue {
+	o.urgentWasLast = o.urgent.Len() > 0 && (!o.urgentWasLast || o.routine.Len() == 0)
+	line := &o.routine
+	if o.urgentWasLast {
+		line = &o.urgent
+	}
+	q := line.Remove(line.Front()).(*queue)
+	q.line, q.place = nil, nil
+	return q
 }
 
 // nextRetry returns the failing queue that is due and has the fewest failures, or else the time until one is due. The
@@ -111,7 +138,10 @@ func (o *outbox) succeed(a *attempt, now time.Time) {
 	q, r := a.queue, &o.receiver
 	q.messages[0].fresh = nil
 	o.length--
-	*q = queue{key: q.key, messages: q.messages[1:]}
+	if a.urgent() {
+		q.urgent--
+	}
+	*q = queue{key: q.key, messages: q.messages[1:], urgent: q.urgent}
 	delete(o.failing, q)
 	o.release(q)
 	if r.outage.failures > 0 {
@@ -178,11 +208,10 @@ func (o *outbox) abandon(a *attempt) {
 func (o *outbox) release(q *queue) {
 	q.busy = false
 	o.busy--
-	switch {
-	case len(q.messages) == 0:
+	if len(q.messages) == 0 {
 		delete(o.queues, q.key)
-	case q.attempts == 0:
-		o.ready = append(o.ready, q)
+	} else {
+		o.lineUp(q)
 	}
 }
 

@@ -47,13 +47,14 @@ type world struct {
 	committee *fastpay.Committee
 	vote      ed25519.PrivateKey
 
-	disk   vfs.FS
-	limits fastpay.BoardLimits
-	cfg    orders.Config // the fields that a test sets
-	height uint64
-	now    func() time.Time
-	mu     sync.Mutex
-	chain  map[common.Hash][]tx76.Outcome // outcomes of the used slots, by lane; guarded by mu
+	disk      vfs.FS
+	limits    fastpay.BoardLimits
+	cfg       orders.Config // the fields that a test sets
+	height    uint64
+	now       func() time.Time
+	wrapStore func(orders.Store) orders.Store // may be nil
+	mu        sync.Mutex
+	chain     map[common.Hash][]tx76.Outcome // outcomes of the used slots, by lane; guarded by mu
 }
 
 func newWorld(t *testing.T) *world {
@@ -256,6 +257,9 @@ func (w *world) open() *shop {
 	s.replica = &node{Replica: r, w: w}
 	cfg := w.cfg
 	cfg.Account, cfg.Replica, cfg.Store, cfg.Now, cfg.Registerer = seller, s.replica, s.store, w.now, s.registry
+	if w.wrapStore != nil {
+		cfg.Store = w.wrapStore(s.store)
+	}
 	s.book, err = orders.Open(cfg)
 	require.NoError(w.t, err)
 	return s
