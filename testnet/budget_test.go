@@ -52,9 +52,9 @@ func TestBudgets(t *testing.T) {
 		budget costs
 	}{
 		{netfile.PaymentLane, 1, costs{10_800, 790, 12_000, 8, 37, 25.9, 7.4}},
-		{netfile.PaymentLane, 64, costs{900, 170, 8_400, 0.32, 0.7, 6, 1.3}},
+		{netfile.PaymentLane, 64, costs{840, 150, 8_400, 0.32, 0.7, 6, 1.3}},
 		{netfile.VaultLane, 1, costs{12_200, 920, 12_000, 9, 37, 25.9, 6.7}},
-		{netfile.VaultLane, 64, costs{950, 170, 8_800, 0.34, 0.7, 6, 0.2}},
+		{netfile.VaultLane, 64, costs{890, 155, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
 		t.Run(fmt.Sprintf("%s, %d at once", tc.lane, tc.atOnce), func(t *testing.T) {
 			runtime.GC()
