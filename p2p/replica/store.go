@@ -55,7 +55,7 @@ type Store struct {
 	// panic with its own lock held. The writers then see the failed store instead of waiting.
 	writes     chan pendingWrite
 	applied    chan struct{} // to the sender of the last write
-	stopWriter func()
+	stopWriter sync.Once
 
 	applying, syncing wake.Progress
 
@@ -75,7 +75,6 @@ func OpenStore(dir string, fs vfs.FS) (*Store, error) {
 	if err := s.open(dir, fs); err != nil {
 		return nil, fmt.Errorf("opening store %s: %w", dir, wrapCorruption(err))
 	}
-	s.stopWriter = sync.OnceFunc(func() { close(s.writes) })
 	go func() {
 		if err := <-guarded(s.runWriter); err != nil {
 			s.fail(err)
@@ -208,7 +207,7 @@ func (s *Store) Close() error {
 	s.callsMu.Unlock()
 	closed := guarded(func() error {
 		s.calls.Wait()
-		s.stopWriter()
+		s.stopWriter.Do(func() { close(s.writes) })
 		return s.db.Close()
 	})
 	select {
