@@ -172,7 +172,7 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 		v := startReady(t, ctx, 5, func(cfg *testnet.Config) {
 			faulty(disk, signer)(cfg)
 			cfg.Clients = []testnet.Account{{Name: "alice", Balance: testnet.Dollar}, {Name: "bob", Balance: testnet.Dollar}, {Name: "carol", Balance: testnet.Dollar}}
-			cfg.Aggregators = 0
+			cfg.Aggregators, cfg.Manual = 0, true // a block during a restart would use the slot
 		})
 		defer v.close(t)
 		for _, p := range v.Clients() {
@@ -206,7 +206,6 @@ func TestVoteIsTheSameAfterACrashAtAnyMoment(t *testing.T) {
 			require.NoError(t, v.Peer("dave").Stop())
 			v.restart(t, "dave", cut.disk)
 			require.NoError(t, v.WaitReady(ctx))
-			// Edgar may have the payment by now, and the next block may be near, so submit before it.
 			hand := v.stranger(t, ctx, "after "+moment.payer, nil)
 			if moment.spoken {
 				hand.refused(t, ctx, "dave", fastpay.Equivocation, second)
