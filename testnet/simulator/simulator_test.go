@@ -93,7 +93,7 @@ func runSeed(t *testing.T, seed uint64) result {
 
 // stuckAfter is the real time without a block after which a run counts as stuck. Virtual time stops if a goroutine waits
 // for a mutex whose holder waits for time to pass. Under the race detector on a busy machine, a start takes minutes.
-const stuckAfter = 20 * time.Minute
+const stuckAfter = 8 * time.Minute
 
 // run runs a plan in a new bubble.
 func run(t *testing.T, p plan) (r result) {
