@@ -217,17 +217,14 @@ func (b *Board) remove(rec *record) {
 	b.indexAccounts() // an account is dropped when it lists no payment
 	b.changes.remove(rec.version)
 	for _, a := range rec.accounts() {
-		a.changes.remove(rec.version)
+		if a.changes.remove(rec.version); a.changes.len == 0 {
+			delete(b.accounts, a.owner)
+		}
 	}
 	if rec.final {
 		rec.payee.receivedFinal.remove(rec)
 	} else {
 		b.unlistOpen(rec)
-	}
-	for account, recs := range map[common.Address]*accountRecords{tx.env.Sender: rec.payer, tx.env.Recipient: rec.payee} {
-		if recs.changes.len == 0 {
-			delete(b.accounts, account)
-		}
 	}
 	lane := rec.lane
 	i, _ := lane.find(tx.env.Seq)

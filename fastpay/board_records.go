@@ -158,6 +158,7 @@ func (l *recordList) each(visit func(*record) bool) {
 
 // accountRecords holds the payments of one account.
 type accountRecords struct {
+	owner   common.Address
 	changes versionIndex // payments from and to the account
 	// Incoming payments move from received to receivedFinal when they become final. Both lists are byPayee.
 	received, receivedFinal recordList
@@ -167,7 +168,7 @@ type accountRecords struct {
 func (b *Board) account(owner common.Address) *accountRecords {
 	a := b.accounts[owner]
 	if a == nil {
-		a = &accountRecords{received: recordList{kind: byPayee}, receivedFinal: recordList{kind: byPayee}}
+		a = &accountRecords{owner: owner, received: recordList{kind: byPayee}, receivedFinal: recordList{kind: byPayee}}
 		b.accounts[owner] = a
 	}
 	return a

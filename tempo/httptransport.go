@@ -159,9 +159,12 @@ func readBody(response *http.Response) ([]byte, error) {
 	return text, err
 }
 
+// usualCall is enough room for a call that submits a payment.
+const usualCall = 1 << 10
+
 // writeRequest encodes queries as a JSON-RPC request, or as a batch if there are several. Their ids start at 1.
 func writeRequest(queries []query) ([]byte, error) {
-	var text []byte
+	text := make([]byte, 0, len(queries)*usualCall)
 	for i, q := range queries {
 		text = append(text, `,{"jsonrpc":"2.0","id":`...)
 		text = strconv.AppendInt(text, int64(1+i), 10)
