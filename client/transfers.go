@@ -25,6 +25,9 @@ const (
 	maxSpan = 2_048
 	// quietBlocks is the number of blocks without a transfer after which the cursor is written.
 	quietBlocks = 64
+	// maxReceived is the number of transfers that are passed to the order book at once. New payments wait meanwhile, and a
+	// busy payee reads thousands of transfers after a restart.
+	maxReceived = 128
 	// transferRetryDelay is the pause before blocks are read again after the node has failed.
 	transferRetryDelay = 10 * time.Second
 )
@@ -248,7 +251,7 @@ func (r *transferReader) fail(s span, err error) {
 	}
 }
 
-// save records transfers as orders, and stores the cursor in the same write.
+// save records transfers as orders, and stores the cursor with the last of them.
 func (r *transferReader) save(found []orders.Received) (err error) {
 	if err := r.c.replica.Save(); err != nil { // the cursor has skipped payments that the Board holds, so those must be stored first
 		return err
@@ -259,6 +262,11 @@ func (r *transferReader) save(found []orders.Received) (err error) {
 	write[storekey.ClientTransferCursor], err = rlp.EncodeToBytes(&cursor{r.Opened, r.Next, mergeSpans(slices.Concat(r.Missed, r.failed, r.pruned)...), r.Time})
 	if err != nil {
 		return err
+	}
+	for ; len(found) > maxReceived; found = found[maxReceived:] {
+		if err := r.c.orders.Receive(found[:maxReceived], nil); err != nil {
+			return err
+		}
 	}
 	if durable {
 		return r.c.orders.Receive(found, write)

@@ -55,7 +55,7 @@ func (s *shop) restartOn(n *transferNode) {
 func (s *shop) readTo(final uint64) (amounts []uint64) {
 	s.transfers.hints.add(&tempo.Update{Finalized: tempo.Header{Number: final}})
 	require.NoError(s.t, s.transfers.step(s.t.Context()))
-	list, err := s.orders.List("", 100)
+	list, err := s.orders.List("", 1_000)
 	require.NoError(s.t, err)
 	for _, o := range list {
 		amounts = append(amounts, o.Amount.Uint64())
@@ -91,6 +91,24 @@ func TestShopOfflineForDaysGetsEachTransferOnce(t *testing.T) {
 	inv := s.requireState("A", "paid: 10 paid, 0 refunded, 0 open")
 	require.True(t, inv.Orders[0].Match.Late)
 	require.False(t, inv.Orders[2].Match.Late, "it was paid in time, and read late")
+}
+
+func TestManyTransfersOfOneBlockBecomeOrdersOnce(t *testing.T) {
+	s, node := newShop(t), new(transferNode)
+	s.restartOn(node)
+	require.Empty(t, s.readTo(100))
+	var want []uint64
+	for amount := range uint64(2*maxReceived + 1) {
+		node.pay(101, s.Address(), 100+amount)
+		want = slices.Insert(want, 0, 100+amount)
+	}
+	s.restartOn(node)
+	require.Equal(t, want, s.readTo(110))
+
+	s.restartOn(node)
+	require.Greater(t, s.transfers.Next, uint64(101), "the cursor is durable")
+	require.Empty(t, s.transfers.Missed)
+	require.Equal(t, want, s.readTo(111))
 }
 
 func TestARequestIsPaidBeforeItsHomeHasSeenTheChain(t *testing.T) {

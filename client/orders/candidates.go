@@ -26,9 +26,6 @@ const (
 func (b *Book) candidates(board *fastpay.Board, ids []fastpay.ID) (selected []candidate, seen map[*fastpay.Tx]bool, evicted []fastpay.ID) {
 	selected, seen = make([]candidate, 0, len(ids)), make(map[*fastpay.Tx]bool, len(ids))
 	for _, id := range ids {
-		if _, over := b.closed[id]; over {
-			continue
-		}
 		tx, held := board.Tx(id)
 		if !held {
 			delete(b.outOfOrder, id)

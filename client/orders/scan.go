@@ -52,7 +52,7 @@ func (b *Book) scan() (result scanResult) {
 	behind := b.fetcher.Behind()
 	var unshared []fastpay.ID
 	b.cfg.Replica.Read(func(board *fastpay.Board) {
-		ids, upTo := board.Since(b.cursor, board.Len())
+		ids, upTo := b.changed(board), board.Version()
 		latest := board.Latest()
 		if result.newBlock = latest.Hash != b.block; result.newBlock {
 			b.retainUndecided(board)
@@ -74,10 +74,6 @@ func (b *Book) scan() (result scanResult) {
 		if b.certified || result.newBlock { // otherwise they wait for a block anyway, and a large wallet has thousands
 			ids = slices.AppendSeq(ids, maps.Keys(b.outOfOrder))
 		}
-		for _, account := range b.added {
-			ids = append(ids, board.Account(account, board.Len())...)
-		}
-		b.added = nil
 		ids = append(ids, b.awaitingText...)
 		if b.stale {
 			result.wait = recheckInterval - now.Sub(b.rechecked)
@@ -98,8 +94,24 @@ func (b *Book) scan() (result scanResult) {
 	for _, id := range unshared {
 		b.cfg.Share(id)
 	}
-	b.closed = nil // only the first scan covers the whole Board, and must not delay new payments
 	return result
+}
+
+// changed returns the payments that have changed since the last scan and may concern an order, and those of new payees.
+// The first scan covers the whole Board, and must not delay new payments.
+func (b *Book) changed(board *fastpay.Board) (ids []fastpay.ID) {
+	board.Changes(b.cursor, func(i fastpay.Item) {
+		if _, over := b.closed[i.ID()]; !over && (b.incoming(i.Tx()) || b.open[i.ID()] != nil) {
+			ids = append(ids, i.ID())
+		}
+	})
+	if b.cursor > 0 {
+		for _, account := range b.added {
+			ids = append(ids, board.Account(account, board.Len())...)
+		}
+	}
+	b.added, b.closed = nil, nil
+	return ids
 }
 
 // retainUndecided keeps the Board from evicting a final payment that may still become an order. The wallet does not read
