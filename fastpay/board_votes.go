@@ -117,10 +117,6 @@ func (b *Board) storeStray(key strayKey, v vote) bool {
 	return true
 }
 
-// maxReservedVotes bounds the room that a payment's first vote reserves for the others, because a dishonest validator can
-// vote for worthless payments.
-const maxReservedVotes = 32
-
 // addVote counts a vote for a known payment of the vote's committee.
 func (b *Board) addVote(rec *record, v vote) {
 	proved := rec.proved()
@@ -128,7 +124,7 @@ func (b *Board) addVote(rec *record, v vote) {
 		rec.votes[i] = v
 	} else {
 		if rec.votes == nil {
-			rec.votes = make([]vote, 0, min(rec.committee.Len(), maxReservedVotes))
+			rec.votes = make([]vote, 0, min(rec.committee.Len(), 4))
 		}
 		rec.votes = slices.Insert(rec.votes, i, v)
 		rec.weight += rec.committee.Weight(int(v.signer))

@@ -2,7 +2,6 @@ package peer
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -21,7 +20,7 @@ var _ tempo.OutcomeStore = outcomes{}
 
 // storedOutcome is an outcome without the fields that are in its key.
 type storedOutcome struct {
-	Nonce               uint64 // must stay first; see [outcomes.storedNonce]
+	Nonce               uint64
 	TxHash, BlockHash   common.Hash
 	Number, Time, Index uint64
 	Success             bool
@@ -48,7 +47,7 @@ type storedTransfer struct {
 
 func outcomeKey(l tx76.Lane) []byte {
 	key := l.NonceKey.Bytes32()
-	return slices.Concat([]byte{storekey.PeerOutcome}, l.Owner[:], key[:])
+	return append(append([]byte{storekey.PeerOutcome}, l.Owner[:]...), key[:]...)
 }
 
 // Last implements [tempo.OutcomeStore].
@@ -75,22 +74,6 @@ func (s outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
 	return o, nil
 }
 
-// storedNonce returns the nonce of the outcome under a key, or 0 if there is none. It does not decode the other fields.
-func (s outcomes) storedNonce(key []byte) (nonce uint64, err error) {
-	value, err := s.store.Get(key)
-	if err != nil || value == nil {
-		return 0, err
-	}
-	fields, _, err := rlp.SplitList(value)
-	if err == nil {
-		nonce, _, err = rlp.SplitUint64(fields)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("store is damaged: outcome: %w", err)
-	}
-	return nonce, nil
-}
-
 // Keep implements [tempo.OutcomeStore]. It does not wait for the disk, because an outcome that a crash loses is looked
 // up on the chain again.
 func (s outcomes) Keep(all []tx76.Outcome) error {
@@ -104,11 +87,10 @@ func (s outcomes) Keep(all []tx76.Outcome) error {
 		}
 	}
 	for lane, o := range latest {
-		key := outcomeKey(lane)
-		switch last, err := s.storedNonce(key); {
+		switch last, err := s.Last(lane); {
 		case err != nil:
 			return err
-		case o.Nonce < last:
+		case last != nil && o.Nonce < last.Nonce:
 			continue // an older outcome that was looked up
 		}
 		stored := storedOutcome{
@@ -125,7 +107,7 @@ func (s outcomes) Keep(all []tx76.Outcome) error {
 		if err != nil {
 			return err
 		}
-		if err := w.Set(key, value); err != nil {
+		if err := w.Set(outcomeKey(lane), value); err != nil {
 			return err
 		}
 	}

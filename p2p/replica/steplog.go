@@ -227,17 +227,8 @@ func (r *Replica) mayHaveEnded(i fastpay.Item) bool {
 	return !i.Promised() && (used || r.board.Unread(i.ID()) || i.Tx().Envelope().ValidBefore <= r.board.Finalized().Time)
 }
 
-// A payment's first vote reserves room for up to maxReservedVotes votes, and for the steps from the QC to finality.
-const (
-	maxReservedVotes = 32
-	stepsAfterVotes  = 4
-)
-
 // observeVotes adds a step like vote for each of a payment's new votes.
 func (r *Replica) observeVotes(i fastpay.Item, t *stepLog, vote step) {
-	if t.votes == 0 {
-		t.steps = slices.Grow(t.steps, min(i.Committee().Len(), maxReservedVotes)+stepsAfterVotes)
-	}
 	var recorded [fastpay.MaxMembers]bool
 	for _, s := range t.steps {
 		if s.kind == vote.kind {
