@@ -24,16 +24,19 @@ import (
 // would spend a tenth of its time collecting it.
 const gcPercent = 400
 
-// procsPerCPU multiplies GOMAXPROCS. The Go scheduler checks for network and disk events mostly when a processor is
+// procsFor returns the default for GOMAXPROCS. The Go scheduler checks for network and disk events mostly when a processor is
 // idle. With more processors than CPUs, a busy peer notices them sooner, and the operating system shares out the CPUs.
-const procsPerCPU = 2
+//
+// Two CPUs must not get four processors. The garbage collector would then dedicate one to itself, and while no other is idle,
+// the goroutines and timers of that processor would wait until the collection ends, which can take seconds.
+func procsFor(cpus int) int { return cpus + (cpus+1)/2 }
 
 func main() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(procsPerCPU * runtime.GOMAXPROCS(0))
+		runtime.GOMAXPROCS(procsFor(runtime.GOMAXPROCS(0)))
 	}
 	ctx, cancel := interruptible()
 	err := cli.Execute(ctx, newApp(), os.Args)
