@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/internal/share"
+	"github.com/allegro-p2p/allegro/client/internal/window"
 	"github.com/allegro-p2p/allegro/client/notes"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -37,6 +38,7 @@ type Client struct {
 	assembly *peer.Assembly
 	replica  *replica.Replica
 	node     *p2p.Node
+	window   *window.Window
 	journal  *journal
 	metrics  *metrics
 	sender   *courier.Courier // submits own payments until a quorum has voted
@@ -158,6 +160,7 @@ func (c *Client) load() error {
 	}
 	c.sender = courier.New(courier.Config{Replica: c.replica, Now: cfg.Now, Registerer: cfg.Registerer, Tracer: cfg.Tracer})
 	c.sender.Add(unfinished, false)
+	c.window = window.New(c.replica, c.metrics.throttled)
 	c.journal = newJournal(c.commit, c.send, c.sender.OnTheirWay)
 	return nil
 }

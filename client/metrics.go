@@ -7,6 +7,7 @@ import (
 
 type metrics struct {
 	paid             prometheus.Counter
+	throttled        prometheus.Counter
 	requestsDropped  prometheus.Counter
 	transfersIgnored prometheus.Counter
 	qcsPushed        prometheus.Counter
@@ -20,6 +21,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	}
 	return &metrics{
 		paid:             counter("allegro_client_payments_total", "Payments signed and journaled."),
+		throttled:        counter("allegro_client_throttled_seconds_total", "Time in which new payments waited because too many earlier ones had no QC yet."),
 		requestsDropped:  counter("allegro_client_requests_dropped_total", "Expired payment requests that were evicted to make room for new ones."),
 		transfersIgnored: counter("allegro_client_transfers_ignored_total", "Transfers that did not become orders: below the minimum amount, or between the wallet's own accounts."),
 		qcsPushed:        counter("allegro_client_qcs_pushed_total", "Certified payments sent to a validator because a vote was missing or no block had included an accepted payment."),

@@ -38,9 +38,12 @@ type Parents = planner.Parents
 // ErrUnknownAccount means that the client does not have the key of an account.
 var ErrUnknownAccount = walletapi.ErrUnknownAccount
 
-// Pay signs a payment, writes it to disk and sends it. It does not wait for votes: the client keeps submitting the
+// Pay signs a payment, writes it to disk and sends it. It does not wait for its votes: the client keeps submitting the
 // payment, also after a restart. Use [Client.Wait] for the outcome. Pay can be called concurrently. Each payment of an
 // account and asset depends on the previous one.
+//
+// If several accounts together pay faster than the validators certify, Pay waits for earlier payments before it signs. It stops
+// doing so once the validators have certified nothing for three seconds.
 //
 // The first payment of a run waits until a quorum of validators has reported what the accounts have signed so far,
 // because the store may be an outdated copy, and follows those that are still pending. [ErrRival] means that another
@@ -104,7 +107,7 @@ type accountSigner struct {
 }
 
 // sign plans, signs and records a payment.
-func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *common.Hash) (*fastpay.Tx, error) {
+func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *common.Hash) (signed *fastpay.Tx, _ error) {
 	select {
 	case w.lock <- struct{}{}:
 	case <-ctx.Done():
@@ -119,6 +122,11 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 			return nil, err
 		}
 	}
+	place, err := c.window.Enter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { place.Fill(signed) }()
 	for {
 		if err := c.replica.Failed(); err != nil {
 			return nil, err

@@ -114,6 +114,8 @@ var changes = map[string]change{
 	"allegro_unsettled_age_seconds":   {expiring, "V C A"},
 	"allegro_certified_expired_total": {expiring, "V C A"},
 
+	"allegro_client_throttled_seconds_total": {bursting, "C"},
+
 	"allegro_client_qcs_pushed_total":             {settlingAlone, "C"},
 	"allegro_client_self_settled_total":           {settlingAlone, "C"},
 	"allegro_client_self_settle_fees_units_total": {settlingAlone, "C"},
@@ -160,6 +162,7 @@ func TestEveryMetricChanges(t *testing.T) {
 		{"a network under attack", w.attacked},
 		{"a chain with two nodes", w.failover},
 		{"a validator that is full", w.crowded},
+		{"a wallet that pays a lot at once", w.burst},
 		{"a network with a vault", w.listed},
 		{"a sponsor without money", w.unfunded},
 		{"a validator that cannot settle", w.stalling},

@@ -61,6 +61,7 @@ const (
 	overloading   scene = "a peer stops responding"
 	failingOver   scene = "a backup with different blocks replaces the peer's own node"
 	crowding      scene = "more peers connect than there are slots"
+	bursting      scene = "a wallet pays faster than the validators certify"
 	settlingAlone scene = "a payee settles a payment that the validators do not"
 	expiring      scene = "the validator's node takes no transactions, and a certified payment expires"
 	listing       scene = "a validator settles a batch"
@@ -359,6 +360,17 @@ func (w *recorder) crowded(t *testing.T) {
 		for i := range 12 {
 			v.stranger(t, ctx, fmt.Sprintf("stranger %d", i), nil)
 		}
+		k.await(t)
+	})
+}
+
+// burst plays the scene in which a wallet's payments wait for earlier ones.
+func (w *recorder) burst(t *testing.T) {
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 54, withManyAccounts)
+		defer v.close(t)
+		k := w.begin(t, bursting, v.Peer("alice"))
+		payBurst(t, ctx, v)
 		k.await(t)
 	})
 }
