@@ -19,6 +19,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet/processes"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 // longestWait is how long a payment may wait for its quorum during a committee change.
@@ -95,9 +96,15 @@ func (l *lab) changeCommittee(epoch string, operators []string, by string, args 
 	var p api.Proposal
 	l.read(by, &p, append(args, "--start", "now+38s")...)
 	require.Equal(l.t, epoch, p.Epoch)
+	// Each approval waits for a block, and all must be sent while the start is still more than max_life away.
+	var approvals errgroup.Group
 	for _, name := range operators {
-		l.command(0, name, "committee", "approve", p.Hash)
+		approvals.Go(func() error {
+			_, err := l.Command(l.ctx, name, "committee", "approve", p.Hash)
+			return err
+		})
 	}
+	require.NoError(l.t, approvals.Wait())
 	_, unknown := l.command(cli.ExitUsage, by, "committee", "approve", common.Hash{1}.Hex())
 	require.Contains(l.t, unknown.Stderr, p.Hash, "the proposals that can be approved")
 	for c := (document.Committee{}); c.Epoch != epoch; l.wait("alice", "block") {
