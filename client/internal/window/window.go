@@ -42,7 +42,7 @@ type Window struct {
 	places    []*Place      // the oldest first
 	certified []time.Time   // when the recent QCs were found; ascending
 	lastQC    time.Time
-	silent    bool // no QC has arrived for maxFlight, so waiting would not help
+	abandoned time.Time // the start of the newest place that has timed out
 }
 
 // Place is the place of one payment in a [Window].
@@ -81,7 +81,7 @@ func (w *Window) Enter(ctx context.Context) (*Place, error) {
 			w.places = append(w.places, place)
 			return place, nil
 		}
-		if w.silent {
+		if w.outage() {
 			return place, nil // the listed places suffice to notice the end of the outage
 		}
 		if err := wake.Sleep(ctx, checkInterval); err != nil {
@@ -100,22 +100,21 @@ func (w *Window) full(now time.Time) bool {
 
 // release frees the places of the payments that no longer wait in the validators' queues.
 func (w *Window) release(now time.Time) {
-	var abandoned time.Time // the start of the newest place that has timed out
 	w.replica.Read(func(b *fastpay.Board) {
 		w.places = slices.DeleteFunc(w.places, func(p *Place) bool {
 			certified, ended := p.state(b)
 			if certified {
-				w.certified, w.lastQC, w.silent = append(w.certified, now), now, false
+				w.certified, w.lastQC = append(w.certified, now), now
 			} else if !ended && now.Sub(p.since) >= maxFlight {
-				abandoned, ended = p.since, true
+				w.abandoned, ended = p.since, true
 			}
 			return ended
 		})
 	})
-	if !abandoned.IsZero() && !w.lastQC.After(abandoned) {
-		w.silent = true
-	}
 }
+
+// outage reports whether a place has timed out and no QC has arrived since its start. Waiting would not help then.
+func (w *Window) outage() bool { return !w.abandoned.IsZero() && !w.lastQC.After(w.abandoned) }
 
 // state reports whether the place's payment is certified, and whether it has left the validators' queues in any way.
 func (p *Place) state(b *fastpay.Board) (certified, ended bool) {
