@@ -266,29 +266,23 @@ func (b *Board) dead(id ID) bool {
 	}
 }
 
-// Unfunded reports whether a payment of a closure has a parent or predecessor that failed or expired. A failed parent
-// brings no money, and a failed predecessor suggests that the payer has moved the money away. Closures omit such
-// payments because settlement does not wait for them, but a payee that accepts a payment before it executes must check
-// for them.
+// Unfunded reports whether a payment of a closure has a parent or predecessor that failed, expired or was rejected. A
+// failed parent brings no money, and a failed predecessor suggests that the payer has moved the money away. Closures
+// omit such payments because settlement does not wait for them, but a payee that accepts a payment before it executes
+// must check for them.
 func (b *Board) Unfunded(order []*Tx) bool {
 	return slices.ContainsFunc(order, func(tx *Tx) bool {
 		return b.failed(tx.env.Prev) || slices.ContainsFunc(tx.env.Parents, b.failed)
 	})
 }
 
-// failed reports whether a payment is known to have failed or expired, or is certain to.
+// failed reports whether a payment is known to have failed, expired or been rejected, or is certain to expire.
 func (b *Board) failed(id ID) bool {
 	if b.failures.Contains(id) {
 		return true // even if it was stored again, without its outcome
 	}
 	rec, ok := b.records[id]
-	if !ok {
-		return false
-	}
-	if rec.use() == nil {
-		return b.dead(id)
-	}
-	return b.stage(rec).BadEnd()
+	return ok && (b.stage(rec).BadEnd() || b.dead(id))
 }
 
 // Ready reports whether a payment waits for no other: its predecessor has executed, and so has every parent that still

@@ -287,6 +287,26 @@ func TestLackListsTheMissingEvidence(t *testing.T) {
 	equal(t, "lacking of a whole closure", len(lack.IDs)+len(lack.Lanes), 0)
 }
 
+// A payee can receive the refusals of a conflicted payment before it has read the outcome of that slot.
+func TestRejectedPaymentMakesPaymentsUnfunded(t *testing.T) {
+	n := newNetwork4(t)
+	w := newWatcher(newModel(n, 1_100, 10, 10, 10, 10))
+	rejected := n.pay(t, 1, 0, 5)
+	noError(t, w.AddTx(rejected))
+	check := func(when string, want bool) {
+		equal(t, "unfunded by its parent "+when, w.Unfunded([]*Tx{n.pay(t, 0, 3, 5, citing(rejected))}), want)
+		equal(t, "unfunded by its predecessor "+when, w.Unfunded([]*Tx{n.pay(t, 1, 3, 5, on(rejected))}), want)
+	}
+	refusal := Reject{Code: NonceSeqTooLow}
+	w.NoteReject(rejected.ID(), 0, refusal)
+	check("while a quorum is possible", false)
+	w.NoteReject(rejected.ID(), 1, refusal)
+	equal(t, "stage", w.Stage(rejected.ID()), StageRejected)
+	check("once it is rejected", true)
+	noError(t, w.AddQC(n.qc(t, rejected)))
+	check("once it has a QC after all", false)
+}
+
 func TestEvictedFailuresStillMakePaymentsUnfunded(t *testing.T) {
 	n := newNetwork4(t)
 	m := newModel(n, 1_100, 10, 10, 10, 10)
