@@ -34,6 +34,7 @@ type chainRecords struct {
 	unmatched map[common.Hash][]tx76.Outcome
 	// toQuery are the lanes that may have to be read from the node: see [Board.Questions].
 	toQuery map[*laneRecords]struct{}
+	raised  uint64 // see [Board.QuestionsRaised]
 	// expiring are the payments that are neither final nor expired, by valid_before.
 	expiring map[uint64]*recordList
 	block    *Block // of the most recently recorded slotUse
@@ -77,7 +78,7 @@ func (b *Board) ApplyChain(v ChainView) {
 // markMissed records that a block has used a lane with an unknown outcome.
 func (b *Board) markMissed(lane *laneRecords, number uint64) {
 	lane.missed = max(lane.missed, number)
-	b.chain.toQuery[lane] = struct{}{}
+	b.raiseQuestion(lane)
 }
 
 // unread reports whether the lane's state has yet to be read from the node.
@@ -192,7 +193,7 @@ func (b *Board) raiseNonce(lane *laneRecords, nonce uint64) {
 	}
 	lane.nonce = nonce
 	if lane.holes > 0 {
-		b.chain.toQuery[lane] = struct{}{}
+		b.raiseQuestion(lane)
 	}
 }
 
@@ -265,10 +266,10 @@ func (b *Board) reconcile(rec *record, used *slotUse) {
 		lane.holes++
 	}
 	if used == nil && (lane.unread() || lane.holes > 0) {
-		b.chain.toQuery[lane] = struct{}{}
+		b.raiseQuestion(lane)
 	}
 	if expiry <= b.chain.finalized.Time {
-		b.chain.toQuery[lane] = struct{}{}
+		b.raiseQuestion(lane)
 		return
 	}
 	due := b.chain.expiring[expiry]
@@ -298,7 +299,7 @@ func (b *Board) queryExpired() {
 		}
 		due.each(func(rec *record) bool {
 			due.remove(rec)
-			b.chain.toQuery[rec.lane] = struct{}{}
+			b.raiseQuestion(rec.lane)
 			return true
 		})
 		delete(b.chain.expiring, expiry)
@@ -314,6 +315,16 @@ type LaneQuestion struct {
 	// Urgent is set if a promised or certified payment waits for the answer.
 	Urgent bool
 }
+
+// raiseQuestion records a new reason to read a lane from the node.
+func (b *Board) raiseQuestion(lane *laneRecords) {
+	b.chain.toQuery[lane] = struct{}{}
+	b.chain.raised++
+}
+
+// QuestionsRaised returns a number that grows whenever there is a new reason to read a lane. A caller that reads the
+// [Board.Questions] only then does not repeat those that the node cannot answer.
+func (b *Board) QuestionsRaised() uint64 { return b.chain.raised }
 
 // Questions returns up to max lanes to read from the chain node: lanes that were never read, or that have payments
 // which expired since the last read. Lanes with promised or certified payments come first, then those that were read

@@ -96,7 +96,7 @@ func (b *Board) noteProtected(rec *record) {
 	}
 	rec.lane.view.note(rec)
 	if rec.lane.expired(rec.tx) {
-		b.chain.toQuery[rec.lane] = struct{}{} // the answer retires it
+		b.raiseQuestion(rec.lane) // the answer retires it
 	}
 }
 

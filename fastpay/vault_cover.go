@@ -170,6 +170,11 @@ func (b *Board) MayExit(order []*Tx) bool {
 
 // askHolding adds the balance of a lane's account to the [Board.Questions].
 func (b *Board) askHolding(lane *laneRecords) {
+	_, listed := b.chain.toQuery[lane]
+	current := lane.holding != nil && lane.holding.at.Number >= b.chain.finalized.Number // a read would return the same
+	if !current && !(listed && lane.holdingWanted) {
+		b.chain.raised++
+	}
 	lane.holdingWanted = true
 	b.chain.toQuery[lane] = struct{}{}
 }

@@ -17,9 +17,6 @@ type batch struct {
 	queued []batchMessage
 	// paid holds the totals of the requests that this batch changes.
 	paid map[paidFor]uint256.Int
-	// queryNode is set if a payment has started to wait for its lane to be read. The node is queried once per payment,
-	// and again after every block.
-	queryNode bool
 	// needsSave is set if a payment was accepted that the payee may have to settle alone.
 	needsSave bool
 	// undecided is set if a transfer of this batch keeps waiting for its payment.
@@ -95,7 +92,6 @@ func (t *batch) consider(f paymentState) error {
 			delete(b.waiting, f.id)
 			delete(b.outOfOrder, f.id)
 		} else {
-			t.queryNode = t.queryNode || d.Unread && !w.decision.Unread
 			if d.Limited && f.payment.Unshared && b.cfg.Share != nil {
 				b.cfg.Share(f.id)
 			}

@@ -126,6 +126,7 @@ type Book struct {
 	// State of the scan.
 	cursor       uint64      // version of the Board
 	block        common.Hash // hash of the latest block
+	questions    uint64      // [fastpay.Board.QuestionsRaised] when the node was last queried
 	stale        bool        // the Board has changed since the payments that wait for a limit were checked
 	rechecked    time.Time
 	outOfOrder   map[fastpay.ID]time.Time // payments that may have arrived before their predecessors, and since when
@@ -294,7 +295,7 @@ func (b *Book) step() (wait time.Duration, err error) {
 	if err := t.commit(); err != nil {
 		return 0, err
 	}
-	if t.queryNode {
+	if g.queryNode {
 		b.cfg.Replica.AskNode()
 	}
 	if g.newBlock {

@@ -150,6 +150,42 @@ func TestAPaymentThatFailedLongAgoIsNotAccepted(t *testing.T) {
 	})
 }
 
+// The predecessor was executed long ago, and has arrived without a QC. Validators that have evicted it refuse it, so it
+// can look REJECTED until its outcome is read.
+func TestUnreadPredecessorDelaysNoPaymentUntilTheBlock(t *testing.T) {
+	for name, c := range map[string]struct {
+		payee   common.Address
+		refused bool
+	}{
+		"to the shop":                   {seller, false},
+		"to the shop, refused":          {seller, true},
+		"to another recipient":          {common.Address{1}, false},
+		"to another recipient, refused": {common.Address{1}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, r := newWorld(t), newReceiver()
+				env := w.envelope(1, 5, "")
+				env.Recipient = c.payee
+				executed := w.sign(1, env)
+				w.use(w.settles(executed, 0))
+				s := w.start(r)
+				defer s.close()
+				require.NoError(t, s.replica.AddPayment(fastpay.Payment{Tx: executed}))
+				if c.refused {
+					require.NoError(t, s.replica.Update(func(b *fastpay.Board) {
+						b.NoteReject(executed.ID(), 0, fastpay.Reject{Code: fastpay.NonceSeqTooLow})
+					}))
+				}
+				tx := w.next(1, executed, 5)
+				s.certify(tx)
+				time.Sleep(time.Second) // longer than recheckInterval
+				require.Equal(t, []string{message(tx, orders.KindAccepted)}, r.list())
+			})
+		})
+	}
+}
+
 // The parent failed on the chain, so the payment has no pending ancestors, but also no funds.
 func TestUnfundedPaymentIsNotAccepted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

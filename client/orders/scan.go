@@ -22,9 +22,12 @@ type paymentState struct {
 	// closure is the number of payments that must execute for it, itself included; 0 unless a decision at CERTIFIED is due.
 	closure int
 	tooDeep bool // its pending predecessors alone exceed maxClosure, which only a block can change
-	final   bool
-	height  uint64 // of the latest block
-	time    uint64 // of the latest block, in seconds
+	// uncertain is set if a decision at CERTIFIED lacks facts that the chain node may supply. Even a rejected dependency can
+	// prove to be executed, because validators refuse a payment that they have evicted.
+	uncertain bool
+	final     bool
+	height    uint64 // of the latest block
+	time      uint64 // of the latest block, in seconds
 	// executed is the time of the block that has executed the payment, in seconds, or 0.
 	executed uint64
 }
@@ -40,6 +43,8 @@ type scanResult struct {
 	states   []paymentState
 	evicted  []fastpay.ID // payments that the Board no longer has
 	newBlock bool         // the latest block has changed
+	// queryNode is set if a payment may be waiting for a new question of the Board. Other questions wait for the next block.
+	queryNode bool
 	// wait is the time until the next scan is due, or 0 if only a change of the Board requires one.
 	wait time.Duration
 }
@@ -87,8 +92,13 @@ func (b *Book) scan() (result scanResult) {
 		sortCandidates(candidates)
 		candidates = b.deferOutOfOrder(board, candidates, selected, behind, now)
 		result.states, result.evicted = slices.Grow(b.spareStates, len(candidates))[:len(candidates)], evicted
+		uncertain := b.certified && len(b.outOfOrder) > 0
 		for i, c := range candidates {
 			result.states[i] = b.stateOf(board, c.tx)
+			uncertain = uncertain || result.states[i].uncertain
+		}
+		if raised := board.QuestionsRaised(); uncertain && raised != b.questions {
+			result.queryNode, b.questions = true, raised
 		}
 	})
 	for _, id := range unshared {
@@ -202,6 +212,7 @@ func (b *Book) readClosure(board *fastpay.Board, f *paymentState) {
 		return
 	}
 	order, complete := f.payment.ReadClosure(board, f.id, maxClosure)
+	f.uncertain = !complete || f.payment.Unread || f.payment.Unfunded
 	if !complete {
 		b.fetcher.Complete(f.id)
 		return
