@@ -36,10 +36,17 @@ func (r *Replica) Complete(id fastpay.ID) {
 	}
 }
 
-// runCompletions processes the calls of Complete until ctx ends.
+// completion is the last attempt to fetch a payment's dependencies.
+type completion struct {
+	at         time.Time
+	unfinished bool // see [Replica.complete]
+}
+
+// runCompletions processes the calls of Complete until ctx ends. It repeats an attempt only after a second, but continues
+// an unfinished one as soon as it no longer waits for the chain node.
 func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 	limit := rate.NewLimiter(completionRate, completionBurst)
-	done := make(map[fastpay.ID]time.Time) // when each payment was last completed
+	done := make(map[fastpay.ID]completion)
 	for {
 		var id fastpay.ID
 		select {
@@ -48,24 +55,32 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 		case id = <-r.incomplete:
 		}
 		now := r.cfg.Now()
-		if at, recent := done[id]; recent && now.Sub(at) < time.Second {
+		if last := done[id]; now.Sub(last.at) < time.Second && (!last.unfinished || r.waitsForNode(id)) {
 			continue
 		}
 		if len(done) >= maxIncomplete {
 			clear(done)
 		}
-		done[id] = now
 		if err := limit.Wait(ctx); err != nil {
 			return err
 		}
-		if err := r.complete(ctx, network, id, (*fastpay.Board).Lack); err != nil && ctx.Err() == nil {
+		unfinished, err := r.complete(ctx, network, id, (*fastpay.Board).Lack)
+		if err != nil && ctx.Err() == nil {
 			logger.Debugw("fetching a payment's dependencies", "tx", id, "error", err)
 		}
+		done[id] = completion{now, unfinished}
 	}
 }
 
+// waitsForNode reports whether a payment's dependencies cannot be fetched until the chain node has answered.
+func (r *Replica) waitsForNode(id fastpay.ID) (waits bool) {
+	r.Read(func(b *fastpay.Board) { waits = b.Lack(id).Unread })
+	return waits
+}
+
 // complete fetches the evidence that lackOf lists for a payment, until nothing is missing or no validator has the rest.
-func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, lackOf func(*fastpay.Board, fastpay.ID) fastpay.Lack) error {
+// unfinished reports that its rounds ran out first, as they do if the chain node is slow.
+func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, lackOf func(*fastpay.Board, fastpay.ID) fastpay.Lack) (unfinished bool, _ error) {
 	var fetched fastpay.Lack
 	for range completionRounds {
 		var lack fastpay.Lack
@@ -73,12 +88,12 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, 
 		if lack.Unread {
 			r.AskNode()
 			if err := wake.Sleep(ctx, completionPause); err != nil {
-				return err
+				return false, err
 			}
 			continue
 		}
 		if lack.None() || slices.Equal(lack.IDs, fetched.IDs) && maps.Equal(lack.Lanes, fetched.Lanes) {
-			return nil
+			return false, nil
 		}
 		fetched = lack
 		var errs []error
@@ -89,10 +104,10 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, 
 			errs = append(errs, r.Refresh(ctx, network, lack.IDs[:min(len(lack.IDs), p2p.MaxSyncItems)]))
 		}
 		if err := errors.Join(errs...); err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return true, nil
 }
 
 // maxCredits is the number of payments that [Replica.CompleteCredits] completes.
@@ -110,6 +125,7 @@ func (r *Replica) CompleteCredits(ctx context.Context, network Network, account 
 		}
 	})
 	return errors.Join(parallel(len(ids), func(i int) error {
-		return r.complete(ctx, network, ids[i], (*fastpay.Board).CreditLack)
+		_, err := r.complete(ctx, network, ids[i], (*fastpay.Board).CreditLack)
+		return err
 	})...)
 }

@@ -33,6 +33,9 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 			return ctx.Err()
 		case <-r.newBlock:
 		case <-r.urgent:
+			if r.hasNewBlock() {
+				continue // the block would interrupt this read, and its own read covers the same lanes
+			}
 			limit = maxUrgent
 		}
 		if err := r.answerQuestions(ctx, limit); err != nil && ctx.Err() == nil {
