@@ -72,12 +72,24 @@ func newWorld(t *testing.T) *world {
 
 // useEpoch makes the committee of an epoch the network's only one.
 func (w *world) useEpoch(epoch uint64) {
-	t := w.t
-	var err error
-	w.committee, err = fastpay.NewCommittee(1337, epoch, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{
+	w.useCommittee(fastpay.NewCommittee(1337, epoch, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{
 		{Key: [32]byte(w.vote.Public().(ed25519.PublicKey)), Weight: 1},
-	})
+	}))
+}
+
+// useVault makes the network keep its money in a vault.
+func (w *world) useVault() {
+	voter, err := fastpay.VaultKey(w.vote)
+	require.NoError(w.t, err)
+	w.useCommittee(fastpay.NewVaultCommitteeV2(1337, 1, 0, 1<<40, common.Address{1}, []fastpay.Member{
+		{Key: [32]byte(w.vote.Public().(ed25519.PublicKey)), Weight: 1, NodeKey: fastpay.VaultVoter(voter)},
+	}))
+}
+
+func (w *world) useCommittee(c *fastpay.Committee, err error) {
+	t := w.t
 	require.NoError(t, err)
+	w.committee = c
 	w.rules, err = fastpay.NewRules(fastpay.Config{
 		Committees: []*fastpay.Committee{w.committee},
 		Assets:     []fastpay.Asset{{Address: asset, MinAmount: *uint256.NewInt(1)}, {Address: euro, MinAmount: *uint256.NewInt(1)}},
@@ -129,11 +141,7 @@ func (w *world) next(payer int, prev *fastpay.Tx, amount uint64) *fastpay.Tx {
 
 func (w *world) qc(tx *fastpay.Tx) *fastpay.QC {
 	w.t.Helper()
-	ids := []fastpay.ID{tx.ID()}
-	root, err := fastpay.BatchRoot(ids)
-	require.NoError(w.t, err)
-	digest := fastpay.BatchDigest(w.committee.ID(), w.committee.Key(0), 1, root)
-	b, err := fastpay.NewBatch(w.committee, 0, ids, ed25519.Sign(w.vote, digest[:]))
+	b, err := fastpay.SignBatch(w.committee, 0, []fastpay.ID{tx.ID()}, w.vote)
 	require.NoError(w.t, err)
 	return fastpay.NewQC(w.committee, tx, []*fastpay.Certificate{b.Certificate(0)})
 }
