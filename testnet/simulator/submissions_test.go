@@ -53,7 +53,7 @@ type submission struct {
 func (w *world) recordSubmission(s *submission, tx *tx76.Transaction) {
 	s.at, s.height, s.gas, s.tip = time.Now(), w.chain.height(), tx.Gas, tx.MaxPriorityFeePerGas.Uint64()
 	for _, p := range w.payments.all {
-		if input := tx.Calls[0].Input; w.inVault() && bytes.Contains(input, p.tx.Signature()[:32]) || !w.inVault() && bytes.HasSuffix(input, p.id[:]) {
+		if input := tx.Calls[0].Input; w.inVault() && bytes.Contains(input, p.tx.Signature()) || !w.inVault() && bytes.HasSuffix(input, p.id[:]) {
 			s.payments = append(s.payments, p)
 		}
 	}
