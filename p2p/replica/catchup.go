@@ -105,6 +105,7 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 		return r.fetchOpen(ctx, network, peer)
 	}
 	watched := r.watched()
+	scope := r.scopeHash(watched) // taken first, because responses omit the payments of a committee that arrives later
 	from, before := r.resumePoint(peer.ID, watched)
 	asks := slices.Collect(slices.Chunk(watched[:before], p2p.MaxSyncAccounts))
 	if len(watched) == 0 {
@@ -132,7 +133,7 @@ func (r *Replica) CatchUp(ctx context.Context, network Network, peer p2p.PeerInf
 			return err
 		}
 	}
-	r.cursors.set(peer.ID, cursor{At: upTo, Scope: r.scopeHash(watched), accounts: len(watched)})
+	r.cursors.set(peer.ID, cursor{At: upTo, Scope: scope, accounts: len(watched)})
 	r.caughtUp(peer.ID, len(watched))
 	return nil
 }

@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"context"
+	"crypto/ed25519"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -133,6 +135,28 @@ func TestValidatorRequestsAWalletsOpenPayments(t *testing.T) {
 }
 
 // When a wallet adds an account, it lists only that account's payments, and can wait for that catch-up.
+// A sync drops the payments of an unknown committee, so its cursor is void once that committee is known.
+func TestCommitteeThatArrivesDuringACatchUpVoidsItsCursor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, newKey := newWorldOf(t, 1), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+		source, r := w.replica(nil), w.replica(nil)
+		add(t, source, w.txs(3)...)
+		r.Watch(payee)
+		n, names := newFakeNet(), new(atomic.Int64)
+		serve := counting(source, names)
+		peer := n.join("source", w.key(0), func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) {
+			if req.Kind == p2p.SyncIDs {
+				require.NoError(t, w.rules.Succeed(p2ptest.Succession(t, w.committee, w.keys[0], newKey)))
+			}
+			return serve(ctx, req)
+		})
+		for _, listed := range []int64{3, 3, 0} {
+			require.NoError(t, r.CatchUp(t.Context(), n, peer))
+			require.Equal(t, listed, names.Swap(0))
+		}
+	})
+}
+
 func TestAdditionalAccountIsRequestedAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
