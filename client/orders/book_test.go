@@ -186,6 +186,25 @@ func TestUnreadPredecessorDelaysNoPaymentUntilTheBlock(t *testing.T) {
 	}
 }
 
+// The shop's node is behind the slot at which the payer has restarted, so its answer cannot help until the next block.
+func TestCurrentBalanceIsNotReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.useVault()
+		env := w.envelope(1, 5, "")
+		env.MaxFee, env.Seq, env.Restart = uint256.Int{}, 1, genesis
+		env.Prev = env.Lane().Restart(env.Seq, env.Restart)
+		tx := w.sign(1, env)
+		s := w.start(newReceiver())
+		defer s.close()
+		s.replica.asked.Store(0)
+		s.certify(tx)
+		time.Sleep(time.Second) // longer than recheckInterval
+		require.Contains(t, s.show(tx).Decision.Reason, "has not yet confirmed")
+		require.EqualValues(t, 1, s.replica.asked.Load())
+	})
+}
+
 // The parent failed on the chain, so the payment has no pending ancestors, but also no funds.
 func TestUnfundedPaymentIsNotAccepted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

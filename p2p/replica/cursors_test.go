@@ -134,7 +134,6 @@ func TestValidatorRequestsAWalletsOpenPayments(t *testing.T) {
 	})
 }
 
-// When a wallet adds an account, it lists only that account's payments, and can wait for that catch-up.
 // A sync drops the payments of an unknown committee, so its cursor is void once that committee is known.
 func TestCommitteeThatArrivesDuringACatchUpVoidsItsCursor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -157,6 +156,7 @@ func TestCommitteeThatArrivesDuringACatchUpVoidsItsCursor(t *testing.T) {
 	})
 }
 
+// When a wallet adds an account, it lists only that account's payments, and can wait for that catch-up.
 func TestAdditionalAccountIsRequestedAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
