@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
@@ -66,7 +67,7 @@ func (w *world) risk(h *host, p *payment, at time.Time) string {
 		return "it exceeds max_depth"
 	case !slices.ContainsFunc(h.boots, isSkewed) && timeOf(p.ValidBefore).Sub(at)+h.disk.longestSync() < w.leastMargin(h.wallet.policy, p):
 		return "too little time remains to settle it alone"
-	case isBefore(h.boot().deserted, just) && !h.wallet.hasGas && (w.inVault() || !w.gasInAsset):
+	case isBefore(h.boot().deserted, just) && !w.hasHeldFee(h, p):
 		return "neither the validators nor the wallet can pay the chain's fees"
 	}
 	for _, id := range append([]fastpay.ID{p.Prev}, p.Parents...) {
@@ -76,6 +77,13 @@ func (w *world) risk(h *host, p *payment, at time.Time) string {
 		}
 	}
 	return ""
+}
+
+// hasHeldFee reports whether a wallet may ever have held enough of the fee token to settle a payment. One that starts
+// without it can receive it in an ordinary transfer or a payout.
+func (w *world) hasHeldFee(h *host, p *payment) bool {
+	fee := client.SelfSettleFee(w.rules, p.epoch.committee)
+	return w.mostSince(holding{w.feeToken, h.wallet.address}, time.Time{}) >= int64(fee.Uint64())
 }
 
 // pendingDebits returns the sum of the debits of a payment and of its pending predecessors.
