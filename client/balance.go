@@ -23,7 +23,7 @@ func (c *Client) Balance(ctx context.Context, owner, asset common.Address) (_ Ba
 	if err := c.replica.FetchAccount(ctx, c.node, owner); err != nil && ctx.Err() == nil {
 		logger.Debugw("fetching an account's payments failed", "error", err)
 	}
-	if err := c.prepareFunds(ctx, owner); err != nil {
+	if err := c.prepareFunds(ctx, owner, asset); err != nil {
 		return Balance{}, err
 	}
 	return c.planner.Balance(ctx, owner, asset)
@@ -34,7 +34,7 @@ func (c *Client) Balance(ctx context.Context, owner, asset common.Address) (_ Ba
 func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (_ fastpay.Funds, _ fastpay.Block, err error) {
 	ctx, finish := c.untilClosed(ctx)
 	defer finish(&err)
-	if err := c.prepareFunds(ctx, owner); err != nil {
+	if err := c.prepareFunds(ctx, owner, asset); err != nil {
 		return fastpay.Funds{}, fastpay.Block{}, err
 	}
 	turn, err := c.planner.Take(ctx)
@@ -48,8 +48,8 @@ func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (_ fast
 
 // prepareFunds fetches the data that an account's funds depend on. Only the end of ctx is an error: without the data, the
 // funds are still correct for the block that they name.
-func (c *Client) prepareFunds(ctx context.Context, owner common.Address) error {
-	if err := c.replica.CompleteCredits(ctx, c.node, owner); err != nil && ctx.Err() == nil {
+func (c *Client) prepareFunds(ctx context.Context, owner, asset common.Address) error {
+	if err := c.planner.CompleteCredits(ctx, c.node, owner, asset); err != nil && ctx.Err() == nil {
 		logger.Debugw("fetching the dependencies of incoming payments failed", "error", err)
 	}
 	if err := c.awaitChainBriefly(ctx); err != nil && ctx.Err() == nil {

@@ -70,9 +70,10 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (_ fastpay.
 	start := c.cfg.Now()
 	tx, err := c.sign(ctx, w, o, key)
 	// The refusal may be due to a payment, a dependency of one, or a block that has not arrived.
+	completeCredits := func() error { return c.planner.CompleteCredits(ctx, c.node, o.From, o.Asset) }
 	for _, fetch := range []func() error{
-		func() error { return c.replica.CompleteCredits(ctx, c.node, o.From) },
-		func() error { return c.replica.FetchAccount(ctx, c.node, o.From) },
+		completeCredits,
+		func() error { return errors.Join(c.replica.FetchAccount(ctx, c.node, o.From), completeCredits()) },
 		func() error { return c.awaitChainBriefly(ctx) },
 	} {
 		if !errors.Is(err, fastpay.InsufficientFunds) && !errors.Is(err, fastpay.ErrLaneGap) {

@@ -1,10 +1,6 @@
 package fastpay
 
-import (
-	"slices"
-
-	"github.com/ethereum/go-ethereum/common"
-)
+import "github.com/ethereum/go-ethereum/common"
 
 // Lack lists the evidence that a peer must fetch before it knows all dependencies of a payment.
 type Lack struct {
@@ -70,48 +66,6 @@ func (b *Board) Lack(id ID) Lack {
 		}
 	}
 	lack.Unread = lack.Unread || unread && lack.None() // payments are fetched while the balances are read
-	return lack
-}
-
-// CreditLack returns the evidence that is missing before a certified payment counts toward its payee's [Funds]. Funds are
-// computed at the finalized block, so unlike [Board.Lack] it also covers payments that a later block has executed.
-func (b *Board) CreditLack(id ID) Lack {
-	lack := Lack{Lanes: make(map[common.Hash]uint64)}
-	var found []*record
-	visit := func(rec *record) {
-		if len(found) < maxLack && !rec.final && rec.tx.env.Seq >= rec.lane.finalNonce && !rec.lane.expired(rec.tx) && !slices.Contains(found, rec) {
-			found = append(found, rec)
-		}
-	}
-	if rec := b.records[id]; rec != nil {
-		visit(rec)
-	}
-	for i := 0; i < len(found); i++ {
-		rec := found[i]
-		lane, env := rec.lane, &rec.tx.env
-		switch below := b.records[env.Prev]; {
-		case env.Seq == lane.finalNonce || opensGeneration(rec.tx):
-		case below != nil:
-			visit(below)
-		case lane.readAt != Block{}:
-			lack.Lanes[lane.id] = lane.firstMissing(lane.finalNonce, env.Seq-1)
-		case rec.use() == nil:
-			lack.Unread = true
-		default: // the lane is read only once it has a payment without an outcome, so go back to the first such slot
-			from := env.Seq - 1
-			for from > lane.finalNonce && lane.use(from) != nil {
-				from--
-			}
-			lack.Lanes[lane.id] = from
-		}
-		for _, cited := range env.Parents {
-			if parent := b.records[cited]; parent != nil && (parent.proved() || parent.final) {
-				visit(parent)
-			} else {
-				lack.IDs = append(lack.IDs, cited)
-			}
-		}
-	}
 	return lack
 }
 

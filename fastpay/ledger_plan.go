@@ -205,19 +205,25 @@ func (l *Ledger) topOf(e *evaluation, lane *laneRecords, g *generation, nonce ui
 // uncited returns the account's pending credits that none of its pending payments cites and that are valid at least
 // until the given time, the largest first.
 func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, seq, until uint64) []*record {
+	next := spenderOf(lane)
+	next.tx.env.Seq, next.lane = seq, records
+	return e.incoming(lane, func(q *record) bool {
+		_, state := e.credit(q.tx.id, next)
+		return state == creditPending && q.path.expiry() >= until && !e.cited(q, next, top.branch)
+	})
+}
+
+// incoming selects among the certified payments to a lane's account that may be pending at the snapshot's block. It
+// returns the largest first.
+func (e *evaluation) incoming(lane Lane, selects func(*record) bool) []*record {
 	account := e.board.accounts[lane.Sender]
 	if account == nil {
 		return nil
 	}
-	next := &record{tx: &Tx{env: Envelope{Sender: lane.Sender, Asset: lane.Asset, Seq: seq}}, committee: e.committee, lane: records}
 	var out []*record
 	look := func(rec *record) bool {
-		if !rec.proved() || rec.tx.env.Asset != lane.Asset {
-			return true
-		}
-		q, state := e.credit(rec.tx.id, next)
-		if state == creditPending && q.path.expiry() >= until && !e.cited(q, next, top.branch) {
-			out = append(out, q)
+		if rec.proved() && rec.tx.env.Asset == lane.Asset && selects(rec) {
+			out = append(out, rec)
 		}
 		return true
 	}

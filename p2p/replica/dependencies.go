@@ -3,13 +3,10 @@ package replica
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
-	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/time/rate"
 )
@@ -18,13 +15,13 @@ const (
 	// maxIncomplete limits the payments that wait for their dependencies to be fetched. If the queue is full, the
 	// caller must try again later.
 	maxIncomplete = 1_024
-	// completionRounds limits the fetches for one payment. Each response can reveal more missing dependencies.
-	completionRounds = 8
 	// completionRate limits the payments completed per second. A wallet that is paid by busy payers can proceed without
 	// all dependencies.
 	completionRate, completionBurst = 50, 200
 	// completionPause gives the chain node time to report which slots are used.
 	completionPause = 20 * time.Millisecond
+	// completionPauses limits those pauses for one payment, because other payments wait meanwhile.
+	completionPauses = 8
 )
 
 // Complete schedules a fetch of a payment's missing dependencies from the validators. It returns immediately; the Board
@@ -64,7 +61,7 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 		if err := limit.Wait(ctx); err != nil {
 			return err
 		}
-		unfinished, err := r.complete(ctx, network, id, (*fastpay.Board).Lack)
+		unfinished, err := r.complete(ctx, network, id)
 		if err != nil && ctx.Err() == nil {
 			logger.Debugw("fetching a payment's dependencies", "tx", id, "error", err)
 		}
@@ -78,32 +75,22 @@ func (r *Replica) waitsForNode(id fastpay.ID) (waits bool) {
 	return waits
 }
 
-// complete fetches the evidence that lackOf lists for a payment, until nothing is missing or no validator has the rest.
-// unfinished reports that its rounds ran out first, as they do if the chain node is slow.
-func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, lackOf func(*fastpay.Board, fastpay.ID) fastpay.Lack) (unfinished bool, _ error) {
-	var fetched fastpay.Lack
-	for range completionRounds {
+// complete fetches a payment's dependencies, until nothing is missing or no validator has the rest. unfinished reports
+// that it has stopped waiting for the chain node.
+func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) (unfinished bool, _ error) {
+	for range completionPauses {
 		var lack fastpay.Lack
-		r.Read(func(b *fastpay.Board) { lack = lackOf(b, id) })
-		if lack.Unread {
-			r.AskNode()
-			if err := wake.Sleep(ctx, completionPause); err != nil {
-				return false, err
+		err := r.FetchLacking(ctx, network, func() fastpay.Lack {
+			if r.Read(func(b *fastpay.Board) { lack = b.Lack(id) }); lack.Unread {
+				return fastpay.Lack{} // the chain may have executed the listed payments long ago
 			}
-			continue
+			return lack
+		})
+		if !lack.Unread {
+			return false, err
 		}
-		if lack.None() || slices.Equal(lack.IDs, fetched.IDs) && maps.Equal(lack.Lanes, fetched.Lanes) {
-			return false, nil
-		}
-		fetched = lack
-		var errs []error
-		for lane, from := range lack.Lanes {
-			errs = append(errs, r.FetchLane(ctx, network, lane, from))
-		}
-		if len(lack.IDs) > 0 {
-			errs = append(errs, r.Refresh(ctx, network, lack.IDs[:min(len(lack.IDs), p2p.MaxSyncItems)]))
-		}
-		if err := errors.Join(errs...); err != nil {
+		r.AskNode()
+		if err := wake.Sleep(ctx, completionPause); err != nil {
 			return false, err
 		}
 	}
@@ -113,19 +100,20 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID, 
 // maxCredits is the number of payments that [Replica.CompleteCredits] completes.
 const maxCredits = 64
 
-// CompleteCredits fetches the missing dependencies of the newest certified payments to an account. The account cannot
-// spend those payments until their dependencies are known.
+// CompleteCredits fetches the missing dependencies of the newest certified payments to an account.
+//
+// Deprecated: Use planner.Planner.CompleteCredits, which fetches all that the account needs to spend those payments.
 func (r *Replica) CompleteCredits(ctx context.Context, network Network, account common.Address) error {
 	var ids []fastpay.ID
 	r.Read(func(b *fastpay.Board) {
 		for _, id := range b.Account(account, maxCredits) {
-			if tx, _ := b.Tx(id); tx.Recipient() == account && b.Proved(id) && !b.CreditLack(id).None() {
+			if tx, _ := b.Tx(id); tx.Recipient() == account && b.Proved(id) && !b.Lack(id).None() {
 				ids = append(ids, id)
 			}
 		}
 	})
 	return errors.Join(parallel(len(ids), func(i int) error {
-		_, err := r.complete(ctx, network, ids[i], (*fastpay.Board).CreditLack)
+		_, err := r.complete(ctx, network, ids[i])
 		return err
 	})...)
 }

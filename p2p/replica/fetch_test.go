@@ -424,6 +424,32 @@ func TestLackingVotesAreFetchedFromAsFewValidatorsAsNecessary(t *testing.T) {
 	}
 }
 
+// Each response reveals another parent. The validator that responds is asked again, and the silent one only once. The
+// first payment of the chain is held by nobody, which must end the fetch.
+func TestChainOfParentsIsFetchedFromOneValidator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, r := w.replica(nil), w.replica(nil)
+		chain := []*fastpay.Tx{w.tx(0, 0, "")}
+		for i := range 12 {
+			chain = append(chain, w.tx(i+1, 0, "", chain[i].ID()))
+			require.NoError(t, source.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(chain[i+1]))) }))
+		}
+		n.join("silent", w.key(0), silent)
+		n.join("source", w.key(1), serve(source))
+		err := r.FetchLacking(t.Context(), n, func() fastpay.Lack {
+			top := len(chain) - 1
+			for _, certified := holds(r, chain[top]); certified; _, certified = holds(r, chain[top]) {
+				top--
+			}
+			return fastpay.Lack{IDs: []fastpay.ID{chain[top].ID()}}
+		})
+		require.ErrorContains(t, err, "no answer")
+		require.Len(t, n.requests("source"), len(chain))
+		require.Len(t, n.requests("silent"), 1)
+	})
+}
+
 func TestFailedLaneRequestDoesNotSkipParents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, n := newWorld(t), newFakeNet()

@@ -21,33 +21,63 @@ func (r *Replica) FetchLacking(ctx context.Context, network Network, lack func()
 	return err
 }
 
+// turn is a request of [Replica.fetchInTurn] and its result.
+type turn struct {
+	peer  p2p.PeerInfo
+	asked fastpay.Lack
+	err   error
+}
+
+// covers reports whether the request named all of the given payments and lanes.
+func (t *turn) covers(lack fastpay.Lack) bool {
+	asked := make(map[fastpay.ID]bool, len(t.asked.IDs))
+	for _, id := range t.asked.IDs {
+		asked[id] = true
+	}
+	for lane := range lack.Lanes {
+		if _, ok := t.asked.Lanes[lane]; !ok {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(lack.IDs, func(id fastpay.ID) bool { return !asked[id] })
+}
+
 // fetchInTurn queries peers until lack lists nothing, and reports whether that happened. It queries the next peer when the
-// previous one has responded or is slow. kind labels the requests for ids.
+// previous one has responded or is slow. A peer gets another turn if more is missing after its response than it was asked
+// for, because fetched payments can have dependencies of their own. kind labels the requests for ids.
 func (r *Replica) fetchInTurn(ctx context.Context, network Network, peers []p2p.PeerInfo, kind string, lack func() fastpay.Lack) (found bool, err error) {
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	answers := make(chan error, len(peers))
+	answers := make(chan *turn, len(peers))
 	var errs []error
+	var last *turn // the request that has just ended, if any
 	for open := 0; ; {
 		missing := lack()
 		if missing.None() {
 			return true, nil
 		}
+		if last != nil && last.err == nil && !last.covers(missing) {
+			peers = append(peers, last.peer)
+		}
 		var hedge <-chan time.Time
 		if len(peers) > 0 {
-			peer := peers[0]
-			requests.Go(func() { answers <- r.fetchLack(ctx, network, peer, kind, missing) })
+			t := &turn{peer: peers[0], asked: missing}
+			requests.Go(func() {
+				t.err = r.fetchLack(ctx, network, t.peer, kind, t.asked)
+				answers <- t
+			})
 			peers, open, hedge = peers[1:], open+1, time.After(hedgeDelay)
 		}
 		if open == 0 {
 			return false, errors.Join(errs...)
 		}
 		select {
-		case err := <-answers:
-			open, errs = open-1, append(errs, err)
+		case last = <-answers:
+			open, errs = open-1, append(errs, last.err)
 		case <-hedge:
+			last = nil
 		}
 	}
 }
