@@ -77,8 +77,8 @@ func sortCandidates(candidates []candidate) {
 const orderingWait = 30 * time.Second
 
 // deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
-// That is the case if the predecessor's outcome has not been read from the node, or if the predecessor is unknown and
-// the wallet is still catching up.
+// That is the case if the predecessor's outcome has not been read from the node, if both are executed and only the
+// predecessor waits for its votes, or if the predecessor is unknown and the wallet is still catching up.
 func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, scanned map[*fastpay.Tx]bool, behind bool, now time.Time) []candidate {
 	left := make(map[common.Hash]bool) // lanes with a deferred payment
 	return slices.DeleteFunc(candidates, func(c candidate) bool {
@@ -89,7 +89,8 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, sca
 		early := !known && behind
 		if known && b.incoming(below) && b.open[below.ID()] == nil {
 			_, waits := b.outOfOrder[below.ID()]
-			early = board.Unread(below.ID()) || waits && !scanned[below]
+			undecided := scanned[below] || b.waiting[below.ID()] != nil
+			early = board.Unread(below.ID()) || waits && !scanned[below] || undecided && onlyLacksVotes(board, below.ID(), c.tx.ID())
 		}
 		if !early && !left[c.tx.LaneID()] {
 			return false
@@ -101,4 +102,9 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, sca
 		left[c.tx.LaneID()] = now.Sub(since) < orderingWait
 		return left[c.tx.LaneID()]
 	})
+}
+
+// onlyLacksVotes reports whether a payment and its successor are executed, and only the successor has a QC.
+func onlyLacksVotes(board *fastpay.Board, id, successor fastpay.ID) bool {
+	return !board.Proved(id) && board.Stage(id).Executed() && board.Proved(successor) && board.Stage(successor).Executed()
 }

@@ -239,6 +239,24 @@ func TestLaneIsDeliveredInOrder(t *testing.T) {
 			s.close()
 		})
 	})
+	t.Run("the predecessor is executed without its votes", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			w, r := newWorld(t), newReceiver()
+			w.cfg.Policy = acceptance.Policy{{At: fastpay.StageIncluded}}
+			s := w.start(r)
+			first := w.tx(1, 5, "")
+			second := w.next(1, first, 5)
+			s.block(0)
+			require.NoError(t, s.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddTx(first)) }))
+			s.certify(second)
+			s.block(1, w.settles(first, 2), w.settles(second, 2))
+			require.Empty(t, r.list())
+			s.certify(first)
+			s.block(2)
+			require.Equal(t, []string{message(first, orders.KindAccepted), message(second, orders.KindAccepted)}, r.list())
+			s.close()
+		})
+	})
 	t.Run("the wait is bounded", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, r := newWorld(t), newReceiver()
