@@ -78,6 +78,17 @@ func (r *signerGuard) ready(account common.Address) bool {
 // payments. It then signs anyway, and the payment proceeds when the validators are back.
 const offlineWait = 3 * time.Second
 
+// awaitValidator waits at most offlineWait until the wallet has caught up with a connected validator. Only the end of
+// ctx is an error.
+func (r *signerGuard) awaitValidator(ctx context.Context) error {
+	waiting, cancel := context.WithTimeout(ctx, offlineWait)
+	defer cancel()
+	if err := r.source.AwaitMembers(waiting, false); err != nil {
+		return ctx.Err()
+	}
+	return nil
+}
+
 // awaitHistory waits until a quorum has reported what the accounts have signed. New payments build on that history,
 // whoever created it. After the first time, one connected validator is enough to report other wallets' payments.
 func (r *signerGuard) awaitHistory(ctx context.Context) error {
@@ -85,12 +96,7 @@ func (r *signerGuard) awaitHistory(ctx context.Context) error {
 	known := r.historyKnown
 	r.mu.Unlock()
 	if known {
-		waiting, cancel := context.WithTimeout(ctx, offlineWait)
-		defer cancel()
-		if err := r.source.AwaitMembers(waiting, false); err != nil {
-			return ctx.Err()
-		}
-		return nil
+		return r.awaitValidator(ctx)
 	}
 	if err := r.source.AwaitMembers(ctx, true); err != nil {
 		return fmt.Errorf("nothing was signed: too few validators are connected to check the account's history: %w", err)

@@ -73,7 +73,10 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (_ fastpay.
 	completeCredits := func() error { return c.planner.CompleteCredits(ctx, c.node, o.From, o.Asset) }
 	for _, fetch := range []func() error{
 		completeCredits,
-		func() error { return errors.Join(c.replica.FetchAccount(ctx, c.node, o.From), completeCredits()) },
+		func() error {
+			// A wallet that has just started is not connected yet.
+			return errors.Join(c.guard.awaitValidator(ctx), c.replica.FetchAccount(ctx, c.node, o.From), completeCredits())
+		},
 		func() error { return c.awaitChainBriefly(ctx) },
 	} {
 		if !errors.Is(err, fastpay.InsufficientFunds) && !errors.Is(err, fastpay.ErrLaneGap) {

@@ -27,7 +27,7 @@ import (
 var spendingSeeds = flag.Uint64("spending-seeds", 6, "number of seeds of TestCertifiedMoneyIsSpendableAtOnce")
 
 // Wallets pass money on as soon as they have its QC, often all that they have. No payment is refused, however slow the
-// wallets' chain nodes are and wherever the blocks fall.
+// wallets' chain nodes are, wherever the blocks fall, and even if the payer has only just started.
 func TestCertifiedMoneyIsSpendableAtOnce(t *testing.T) {
 	t.Parallel()
 	for seed := range *spendingSeeds {
@@ -66,6 +66,12 @@ func passMoneyAround(t *testing.T, ctx context.Context, seed uint64) {
 		amount := funds[from]
 		if random.IntN(2) == 0 {
 			amount = 1 + random.Uint64N(amount)
+		}
+		if name := wallets[from].Name; random.IntN(6) == 0 {
+			t.Logf("%s: %s restarts", time.Since(start), name)
+			require.NoError(t, wallets[from].Stop())
+			v.restart(t, name, v.disks[name])
+			wallets = v.Clients()
 		}
 		t.Logf("%s: %s pays %s %d of %d", time.Since(start), wallets[from].Name, wallets[to].Name, amount, funds[from])
 		id, err := wallets[from].Client.Pay(ctx, client.Order{
