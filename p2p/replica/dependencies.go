@@ -3,6 +3,8 @@ package replica
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -15,13 +17,13 @@ const (
 	// maxIncomplete limits the payments that wait for their dependencies to be fetched. If the queue is full, the
 	// caller must try again later.
 	maxIncomplete = 1_024
+	// completionRounds limits the fetches for one payment. Each response can reveal more missing dependencies.
+	completionRounds = 8
 	// completionRate limits the payments completed per second. A wallet that is paid by busy payers can proceed without
 	// all dependencies.
 	completionRate, completionBurst = 50, 200
 	// completionPause gives the chain node time to report which slots are used.
 	completionPause = 20 * time.Millisecond
-	// completionPauses limits those pauses for one payment, because other payments wait meanwhile.
-	completionPauses = 8
 )
 
 // Complete schedules a fetch of a payment's missing dependencies from the validators. It returns immediately; the Board
@@ -76,25 +78,33 @@ func (r *Replica) waitsForNode(id fastpay.ID) (waits bool) {
 }
 
 // complete fetches a payment's dependencies, until nothing is missing or no validator has the rest. unfinished reports
-// that it has stopped waiting for the chain node.
+// that its rounds ran out first, as they do if the chain node is slow. A round is a pause for the node or a change in
+// the missing evidence.
 func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) (unfinished bool, _ error) {
-	for range completionPauses {
-		var lack fastpay.Lack
-		err := r.FetchLacking(ctx, network, func() fastpay.Lack {
-			if r.Read(func(b *fastpay.Board) { lack = b.Lack(id) }); lack.Unread {
-				return fastpay.Lack{} // the chain may have executed the listed payments long ago
-			}
-			return lack
-		})
-		if !lack.Unread {
-			return false, err
+	var lack fastpay.Lack
+	rounds := 0
+	next := func() fastpay.Lack {
+		last := lack
+		r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
+		if lack.Unread || !slices.Equal(lack.IDs, last.IDs) || !maps.Equal(lack.Lanes, last.Lanes) {
+			rounds++
+		}
+		// Until the lanes are read, the list may include payments that the chain executed long ago.
+		if lack.Unread || rounds > completionRounds {
+			return fastpay.Lack{}
+		}
+		return lack
+	}
+	for {
+		err := r.FetchLacking(ctx, network, next)
+		if exhausted := rounds > completionRounds; exhausted || !lack.Unread {
+			return exhausted && !lack.None(), err
 		}
 		r.AskNode()
 		if err := wake.Sleep(ctx, completionPause); err != nil {
 			return false, err
 		}
 	}
-	return true, nil
 }
 
 // maxCredits is the number of payments that [Replica.CompleteCredits] completes.
