@@ -31,7 +31,7 @@ var spendingSeeds = flag.Uint64("spending-seeds", 6, "number of seeds of TestCer
 func TestCertifiedMoneyIsSpendableAtOnce(t *testing.T) {
 	t.Parallel()
 	for seed := range *spendingSeeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			inBubble(t, func(t *testing.T, ctx context.Context) { passMoneyAround(t, ctx, seed) })
 		})
