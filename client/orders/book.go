@@ -129,9 +129,9 @@ type Book struct {
 	questions    uint64      // [fastpay.Board.QuestionsRaised] when the node was last queried
 	stale        bool        // the Board has changed since the payments that wait for a limit were checked
 	rechecked    time.Time
-	outOfOrder   map[fastpay.ID]time.Time // payments that may have arrived before their predecessors, and since when
-	spareStates  []paymentState           // empty; memory for the next scan
-	awaitingText []fastpay.ID             // payments that are briefly deferred until their note text arrives
+	outOfOrder   map[fastpay.ID]deferral // payments that may have arrived before their predecessors
+	spareStates  []paymentState          // empty; memory for the next scan
+	awaitingText []fastpay.ID            // payments that are briefly deferred until their note text arrives
 }
 
 // openOrder is an accepted order whose payment can still change its stage.
@@ -166,7 +166,7 @@ func Open(cfg Config) (*Book, error) {
 	b := &Book{
 		cfg: cfg, metrics: newMetrics(cfg.Registerer), rescan: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
 		open: make(map[fastpay.ID]*openOrder), closed: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
-		outstanding: make(map[common.Address]*tally), outOfOrder: make(map[fastpay.ID]time.Time),
+		outstanding: make(map[common.Address]*tally), outOfOrder: make(map[fastpay.ID]deferral),
 	}
 	b.outbox = newOutbox(b.metrics)
 	b.resolveCapabilities()

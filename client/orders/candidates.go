@@ -76,32 +76,70 @@ func sortCandidates(candidates []candidate) {
 // orderingWait bounds how long a payment waits for its predecessors, so that a payer cannot be blocked forever.
 const orderingWait = 30 * time.Second
 
+// obstacle is the reason why a payment waits for a predecessor. A higher one holds up more of its successors.
+type obstacle uint8
+
+const (
+	noObstacle obstacle = iota
+	// missingVotes means that an executed predecessor waits for its votes. It holds up only executed payments: those votes
+	// may never arrive, and a pending payment is only useful if it is accepted before its block.
+	missingVotes
+	// unknownOutcome means that a predecessor's outcome has not been read from the node, or that the predecessor is
+	// unknown and the wallet is still catching up.
+	unknownOutcome
+)
+
+// deferral is the state of a payment that waits for a predecessor.
+type deferral struct {
+	since    time.Time
+	obstacle obstacle
+}
+
 // deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
-// That is the case if the predecessor's outcome has not been read from the node, if both are executed and only the
-// predecessor waits for its votes, or if the predecessor is unknown and the wallet is still catching up.
 func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, scanned map[*fastpay.Tx]bool, behind bool, now time.Time) []candidate {
-	left := make(map[common.Hash]bool) // lanes with a deferred payment
+	lanes := make(map[common.Hash]obstacle) // of the last deferred payment of each lane
 	return slices.DeleteFunc(candidates, func(c candidate) bool {
 		if c.rank == openRank || c.tx.Seq() == 0 {
 			return false
 		}
-		below, known := board.Tx(c.tx.Envelope().Prev)
-		early := !known && behind
-		if known && b.incoming(below) && b.open[below.ID()] == nil {
-			_, waits := b.outOfOrder[below.ID()]
-			undecided := scanned[below] || b.waiting[below.ID()] != nil
-			early = board.Unread(below.ID()) || waits && !scanned[below] || undecided && onlyLacksVotes(board, below.ID(), c.tx.ID())
-		}
-		if !early && !left[c.tx.LaneID()] {
+		id, lane := c.tx.ID(), c.tx.LaneID()
+		found := max(lanes[lane], b.obstacleBelow(board, c.tx, scanned, behind))
+		if found == noObstacle || found == missingVotes && !board.Stage(id).Executed() {
 			return false
 		}
-		since, waits := b.outOfOrder[c.tx.ID()]
+		d, waits := b.outOfOrder[id]
 		if !waits {
-			since, b.outOfOrder[c.tx.ID()] = now, now
+			d.since = now
 		}
-		left[c.tx.LaneID()] = now.Sub(since) < orderingWait
-		return left[c.tx.LaneID()]
+		b.outOfOrder[id] = deferral{d.since, found}
+		if now.Sub(d.since) >= orderingWait {
+			found = noObstacle
+		}
+		lanes[lane] = found
+		return found != noObstacle
 	})
+}
+
+// obstacleBelow returns the obstacle at a payment's direct predecessor. scanned has the candidates of this scan.
+func (b *Book) obstacleBelow(board *fastpay.Board, tx *fastpay.Tx, scanned map[*fastpay.Tx]bool, behind bool) obstacle {
+	id := tx.Envelope().Prev
+	below, known := board.Tx(id)
+	switch {
+	case !known && behind:
+		return unknownOutcome
+	case !known || !b.incoming(below) || b.open[id] != nil:
+		return noObstacle
+	case board.Unread(id):
+		return unknownOutcome
+	}
+	var found obstacle
+	if !scanned[below] {
+		found = b.outOfOrder[id].obstacle
+	}
+	if undecided := scanned[below] || b.waiting[id] != nil; undecided && onlyLacksVotes(board, id, tx.ID()) {
+		return max(found, missingVotes)
+	}
+	return found
 }
 
 // onlyLacksVotes reports whether a payment and its successor are executed, and only the successor has a QC.

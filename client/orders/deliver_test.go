@@ -257,6 +257,22 @@ func TestLaneIsDeliveredInOrder(t *testing.T) {
 			s.close()
 		})
 	})
+	t.Run("a pending payment does not wait for the votes of an executed one", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			w, r := newWorld(t), newReceiver()
+			s := w.start(r)
+			first := w.tx(1, 5, "")
+			second := w.next(1, first, 5)
+			third := w.next(1, second, 5)
+			s.block(0)
+			require.NoError(t, s.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddTx(first)) }))
+			s.block(1, w.settles(first, 2), w.settles(second, 2))
+			s.certify(second)
+			s.certify(third)
+			require.Equal(t, []string{message(third, orders.KindAccepted)}, r.list())
+			s.close()
+		})
+	})
 	t.Run("the wait is bounded", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, r := newWorld(t), newReceiver()
