@@ -75,18 +75,15 @@ func (b *Board) ApplyChain(v ChainView) {
 	b.queryExpired()
 }
 
-// markMissed records that a block has used a lane with an unknown outcome.
-func (b *Board) markMissed(lane *laneRecords, number uint64) {
-	lane.missed = max(lane.missed, number)
-	b.raiseQuestion(lane)
-}
-
 // unread reports whether the lane's state has yet to be read from the node.
-func (l *laneRecords) unread() bool { return l.readAt == (Block{}) || l.readAt.Number < l.missed }
+func (l *laneRecords) unread() bool { return l.readAt == (Block{}) || len(l.missed) > 0 }
 
 // revert drops the outcomes of the blocks from number on.
 func (b *Board) revert(number uint64) {
 	b.dropUnmatched(func(block uint64) bool { return block >= number })
+	for _, lane := range b.lanes {
+		b.dropMissed(lane, func(m missedUse) bool { return m.block >= number })
+	}
 	recent := b.chain.recent
 	for len(recent) > 0 && recent[len(recent)-1].block >= number {
 		l := recent[len(recent)-1]
@@ -125,7 +122,7 @@ func (l *laneRecords) countHoles() {
 
 // NoteOutcome stores the chain's outcome for one slot. It is kept while the Board has payments of its lane, or while
 // its block is not final. A partial outcome was read before the Board had payments of the lane; if it has some now, the
-// lane is queried again.
+// lane is queried again: see [Board.MissedSlots].
 func (b *Board) NoteOutcome(o tx76.Outcome) {
 	l, ok := b.rules.LaneOf(o.Sender, o.NonceKey)
 	if !ok {
@@ -143,10 +140,11 @@ func (b *Board) NoteOutcome(o tx76.Outcome) {
 		return
 	}
 	if o.Partial {
-		b.markMissed(lane, o.BlockNumber)
+		b.markMissed(lane, missedUse{block: o.BlockNumber, seq: o.Nonce})
 		return
 	}
 	b.recordUse(lane, o.Nonce, b.newUse(&o, lane.at(o.Nonce)))
+	b.dropMissed(lane, func(m missedUse) bool { return m.seq == o.Nonce })
 }
 
 func (b *Board) recordUse(lane *laneRecords, seq uint64, u *slotUse) {
@@ -258,6 +256,7 @@ func (b *Board) reconcile(rec *record, used *slotUse) {
 	}
 	switch {
 	case used != nil:
+		lane.applyDebits()
 		if used.block.Number <= b.chain.finalized.Number {
 			b.finalizeRecord(rec)
 			return
@@ -330,8 +329,8 @@ func (b *Board) QuestionsRaised() uint64 { return b.chain.raised }
 // which expired since the last read. Lanes with promised or certified payments come first, then those that were read
 // longest ago.
 //
-// Answer with [Board.NoteNonce], then with [Board.NoteOutcome] for the missing slots, and with [Board.NoteHolding] if
-// Balance is set. The cost is linear in the number of such lanes.
+// Answer with [Board.NoteNonce], then with [Board.NoteOutcome] for the missing slots and the [Board.MissedSlots], and
+// with [Board.NoteHolding] if Balance is set. The cost is linear in the number of such lanes.
 func (b *Board) Questions(max int) []LaneQuestion {
 	type question struct {
 		lane *laneRecords
@@ -420,6 +419,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	before := lane.readAt
 	if b.chain.following && at.Number >= max(lane.readAt.Number, lane.since, b.chain.since) {
 		lane.readAt = at
+		b.dropMissed(lane, func(m missedUse) bool { return m.block <= at.Number })
 	}
 	if lane.holes > 0 {
 		for _, s := range lane.slots {

@@ -2,9 +2,11 @@ package fastpay
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -581,6 +583,58 @@ func TestPartialOutcomesAreAskedFor(t *testing.T) {
 		equal(t, "unread", w.Unread(tx.ID()), false)
 		equal(t, "lanes to ask about", len(w.Questions(10)), 0)
 	}
+}
+
+// A payee learns of a lane after a block that is not final has used it. It need not wait until that block is final.
+func TestMissedSlotsAreReadBeforeTheyAreFinal(t *testing.T) {
+	n := newNetwork4(t)
+	first := n.pay(t, 0, 1, 10)
+	tx := n.pay(t, 0, 2, 10, on(first))
+	start := func() (*watcher, tx76.Outcome) {
+		m := newModel(n, 1_100, 20)
+		w := newWatcher(m)
+		w.follow(0)
+		noError(t, m.mine(5, includes(first)))
+		o := m.states[1].outcomes[0]
+		w.ApplyChain(ChainView{Latest: m.head(), Finalized: m.states[0].block, Outcomes: []tx76.Outcome{
+			{Sender: o.Sender, NonceKey: o.NonceKey, Nonce: o.Nonce, BlockNumber: o.BlockNumber, Partial: true},
+		}})
+		noError(t, w.AddQC(n.qc(t, tx)))
+		w.ask()
+		equal(t, "unread", w.Unread(tx.ID()), true)
+		equal(t, "slot 0 is missed", slices.Equal(w.MissedSlots(tx.Lane()), []uint64{0}), true)
+		return w, o
+	}
+	requireRead := func(w *watcher, since uint64) {
+		t.Helper()
+		equal(t, "unread", w.Unread(tx.ID()), false)
+		equal(t, "missed slots", len(w.MissedSlots(tx.Lane())), 0)
+		item, _ := w.Item(tx.ID())
+		equal(t, "changed", item.Version() > since, true)
+	}
+
+	w, outcome := start()
+	version := w.Version()
+	w.NoteOutcome(outcome)
+	requireRead(w, version)
+	equal(t, "ready", w.Ready(tx.ID()), true)
+
+	// The final balance does not show the first payment, so the payee needs its debit.
+	w.NeedsCredit(tx.ID())
+	w.NoteHolding(tx.Lane(), tx76.Holding{Balance: *uint256.NewInt(20)}, w.Finalized())
+	needs, _ := w.NeedsCredit(tx.ID())
+	equal(t, "needs a credit without its predecessor", needs, true)
+	equal(t, "the lane is fetched from slot 0", maps.Equal(w.Lack(tx.ID()).Lanes, map[common.Hash]uint64{tx.LaneID(): 0}), true)
+	noError(t, w.AddTx(first))
+	needs, _ = w.NeedsCredit(tx.ID())
+	equal(t, "needs a credit", needs, false)
+	equal(t, "lacks nothing", w.Lack(tx.ID()).None(), true)
+
+	w, _ = start()
+	version = w.Version()
+	w.revert(1)
+	requireRead(w, version)
+	equal(t, "ready after the reorg", w.Ready(tx.ID()), false)
 }
 
 func TestHoldsLanesOfItsPayments(t *testing.T) {

@@ -18,10 +18,10 @@ func (l Lack) None() bool { return !l.Unread && len(l.Lanes)+len(l.IDs) == 0 }
 const maxLack = 256
 
 // Lack returns the missing dependencies of a payment: the parts that make [Board.PendingClosure] or
-// [Board.CoveredClosure] report false.
+// [Board.CoveredClosure] report false, and the executed payments whose debits a payer's finalized balance does not show.
 func (b *Board) Lack(id ID) Lack {
 	lack := Lack{Lanes: make(map[common.Hash]uint64)}
-	if b.reuseWalk(id, maxLack) != nil {
+	if b.reuseWalk(id, maxLack) != nil && !b.lacksDebit(b.records[id].lane) {
 		return lack
 	}
 	todo, seen := []ID{id}, make(map[ID]bool)
@@ -54,6 +54,9 @@ func (b *Board) Lack(id ID) Lack {
 			lack.Unread = true
 		} else if pending {
 			lack.Lanes[rec.lane.id] = rec.lane.firstMissing(rec.lane.nonce, rec.tx.env.Seq-1)
+		}
+		if b.lacksDebit(rec.lane) {
+			lack.Lanes[rec.lane.id] = rec.lane.holding.Nonce // below all pending payments
 		}
 		for _, cited := range b.citations(rec, !pending) {
 			q, state := b.citation(cited, rec)

@@ -178,14 +178,14 @@ func (b *Board) account(owner common.Address) *accountRecords {
 type laneRecords struct {
 	lane       Lane
 	id         common.Hash
-	slots      []slot // ascending; each has payments or an outcome
-	nonce      uint64 // as last read or seen
-	finalNonce uint64 // a lower bound for the nonce at the finalized block
-	readAt     Block  // the block at which nonce was last read; zero if it was never read, or only too early
-	missed     uint64 // the newest block that used the lane with an unknown outcome
-	since      uint64 // the finalized block when the first payment arrived; later outcomes are recorded
-	holes      int    // slots below nonce with payments whose outcome is not known
-	hasExpired bool   // a payment had expired unexecuted by readAt
+	slots      []slot      // ascending; each has payments or an outcome
+	nonce      uint64      // as last read or seen
+	finalNonce uint64      // a lower bound for the nonce at the finalized block
+	readAt     Block       // the block at which nonce was last read; zero if it was never read, or only too early
+	since      uint64      // the finalized block when the first payment arrived; later outcomes are recorded
+	holes      int         // slots below nonce with payments whose outcome is not known
+	hasExpired bool        // a payment had expired unexecuted by readAt
+	missed     []missedUse // after readAt
 	carried    []carriedCitation
 	view       laneView
 	remnant    *Remnant // nil until it was needed

@@ -186,27 +186,50 @@ func (b *Board) NoteHolding(l Lane, read tx76.Holding, at Block) {
 		return
 	}
 	b.chain.updates++
+	newer := lane.holding == nil || lane.holding.at != at
 	lane.holding = &holding{Holding: read, at: at, traits: &b.rules.Committees()[0].traits}
 	lane.applyDebits()
 	// If the holding lags behind the lane's nonce, an immediate new query would return the same answer.
-	if lane.holdingWanted && lane.holding.Nonce >= lane.nonce {
-		lane.holdingWanted = false
-		b.markSlotChanged(lane, lane.holding.Nonce)
+	if lags := lane.holding.Nonce < lane.nonce; lane.holdingWanted && (newer || !lags) {
+		lane.holdingWanted = lags
+		b.markSlotChanged(lane, max(lane.nonce, lane.holding.Nonce))
 	}
 }
 
-// applyDebits subtracts the lane's executed payments from its holding.
+// applyDebits subtracts the lane's executed payments from its holding, up to the first whose debit is unknown.
 func (l *laneRecords) applyDebits() {
 	for h := l.holding; h != nil; h.Nonce++ {
-		var amount *uint256.Int
-		switch u := l.use(h.Nonce); {
-		case u != nil && u.payment != nil:
-			amount = new(u.payment.Debit())
-		case u != nil && h.traits.balanceReliable && len(u.other.Transfers) == 1:
-			amount = new(uint256.Int).Add(&u.other.Transfers[0].Amount, &u.other.VaultFee)
-		default:
+		debit, known := l.debitAt(h.Nonce)
+		if !known {
 			return
 		}
-		h.spent.Add(&h.spent, amount)
+		h.spent.Add(&h.spent, &debit)
 	}
+}
+
+// debitAt returns the amount that the use of a slot has taken from the holding. In ordinary accounts an outcome does not
+// show the fee, so the settled payment is required.
+func (l *laneRecords) debitAt(seq uint64) (debit uint256.Int, known bool) {
+	u := l.use(seq)
+	switch {
+	case u == nil:
+		return debit, false
+	case u.payment != nil:
+		return u.payment.Debit(), true
+	case l.holding.traits.balanceReliable && len(u.other.Transfers) == 1:
+		return *debit.Add(&u.other.Transfers[0].Amount, &u.other.VaultFee), true
+	}
+	for _, rec := range l.at(seq) {
+		if u.settled(rec.tx) { // it arrived after its outcome
+			return rec.tx.Debit(), true
+		}
+	}
+	return debit, false
+}
+
+// lacksDebit reports whether a lane's holding is of the finalized block, and a later block has used its next slot with a
+// payment that is not stored.
+func (b *Board) lacksDebit(l *laneRecords) bool {
+	h := l.holding
+	return h != nil && h.at.Number >= b.chain.finalized.Number && h.Nonce < l.nonce && len(l.at(h.Nonce)) == 0
 }

@@ -28,7 +28,7 @@ import (
 var arrivalSeeds = flag.Uint64("arrival-seeds", 300, "the number of seeds for TestAnyOrderOfArrivalIsAcceptedBeforeTheBlock")
 
 // The shop receives an arbitrary part of the honest payers' history in an arbitrary order, and fetches the rest. Block 1
-// arrives somewhere in between. No further block follows, so a payment that waits for one is never accepted.
+// arrives somewhere in between, final or not. No further block follows, so a payment that waits for one is never accepted.
 func TestAnyOrderOfArrivalIsAcceptedBeforeTheBlock(t *testing.T) {
 	for seed := range *arrivalSeeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -146,6 +146,7 @@ type remote struct {
 	validator *replica.Replica
 	payments  []*fastpay.Tx             // in the order of their execution
 	executed  [2]int                    // the number of them up to blocks 0 and 1
+	finalized uint64                    // the final block once block 1 exists
 	deposits  map[common.Address]uint64 // the balances before all payments
 	nodeDelay time.Duration             // of each read
 	reads     atomic.Int64
@@ -196,13 +197,15 @@ func newRemote(w *world, random *rand.Rand) *remote {
 	}
 	r.executed[1] = random.IntN(len(r.payments))
 	r.executed[0] = random.IntN(r.executed[1] + 1)
-	w.t.Logf("vault: %t; a read takes %s; executed up to blocks 0 and 1: %v", w.rules.LaneKind() == fastpay.VaultLane, r.nodeDelay, r.executed)
+	r.finalized = random.Uint64N(2)
+	w.t.Logf("vault: %t; a read takes %s; executed up to blocks 0 and 1: %v; final: %d", w.rules.LaneKind() == fastpay.VaultLane, r.nodeDelay, r.executed, r.finalized)
 	return r
 }
 
 // advance reports block 1 as a follower does, which reads the transfers only of the lanes that the wallet holds.
 func (r *remote) advance(wallet *replica.Replica) {
 	view := finalBlock(1)
+	view.Finalized = finalBlock(r.finalized).Finalized
 	wallet.Read(func(b *fastpay.Board) {
 		for _, tx := range r.payments[r.executed[0]:r.executed[1]] {
 			o := r.w.settles(tx, 1)

@@ -213,8 +213,10 @@ func (b *Book) readClosure(board *fastpay.Board, f *paymentState) {
 	}
 	order, complete := f.payment.ReadClosure(board, f.id, maxClosure)
 	f.uncertain = !complete || f.payment.Unread || f.payment.Unfunded
-	if !complete {
+	if !complete || f.payment.NeedsCredit && !board.Lack(f.id).None() {
 		b.fetcher.Complete(f.id)
+	}
+	if !complete {
 		return
 	}
 	f.closure = len(order)

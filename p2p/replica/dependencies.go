@@ -37,12 +37,12 @@ func (r *Replica) Complete(id fastpay.ID) {
 
 // completion is the last attempt to fetch a payment's dependencies.
 type completion struct {
-	at         time.Time
-	unfinished bool // see [Replica.complete]
+	at          time.Time
+	unavailable fastpay.Lack // see [Replica.complete]
 }
 
-// runCompletions processes the calls of Complete until ctx ends. It repeats an attempt only after a second, but continues
-// an unfinished one as soon as it no longer waits for the chain node.
+// runCompletions processes the calls of Complete until ctx ends. Within a second of an attempt it makes another only
+// for dependencies that this attempt has not found unavailable.
 func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 	limit := rate.NewLimiter(completionRate, completionBurst)
 	done := make(map[fastpay.ID]completion)
@@ -54,7 +54,7 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 		case id = <-r.incomplete:
 		}
 		now := r.cfg.Now()
-		if last := done[id]; now.Sub(last.at) < time.Second && (!last.unfinished || r.waitsForNode(id)) {
+		if last := done[id]; now.Sub(last.at) < time.Second && !r.canFetch(id, last.unavailable) {
 			continue
 		}
 		if len(done) >= maxIncomplete {
@@ -63,24 +63,25 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 		if err := limit.Wait(ctx); err != nil {
 			return err
 		}
-		unfinished, err := r.complete(ctx, network, id)
+		unavailable, err := r.complete(ctx, network, id)
 		if err != nil && ctx.Err() == nil {
 			logger.Debugw("fetching a payment's dependencies", "tx", id, "error", err)
 		}
-		done[id] = completion{now, unfinished}
+		done[id] = completion{now, unavailable}
 	}
 }
 
-// waitsForNode reports whether a payment's dependencies cannot be fetched until the chain node has answered.
-func (r *Replica) waitsForNode(id fastpay.ID) (waits bool) {
-	r.Read(func(b *fastpay.Board) { waits = b.Lack(id).Unread })
-	return waits
+// canFetch reports whether a payment lacks more than the unavailable dependencies, and their list does not wait for the
+// chain node.
+func (r *Replica) canFetch(id fastpay.ID, unavailable fastpay.Lack) bool {
+	var lack fastpay.Lack
+	r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
+	return !lack.Unread && !covers(unavailable, lack)
 }
 
-// complete fetches a payment's dependencies, until nothing is missing or no validator has the rest. unfinished reports
-// that its rounds ran out first, as they do if the chain node is slow. A round is a pause for the node or a change in
-// the missing evidence.
-func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) (unfinished bool, _ error) {
+// complete fetches a payment's dependencies until its rounds run out, or until no validator has the rest, which it then
+// returns. A round is a pause for the chain node or a change in the missing evidence.
+func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) (unavailable fastpay.Lack, _ error) {
 	var lack fastpay.Lack
 	rounds := 0
 	next := func() fastpay.Lack {
@@ -97,12 +98,15 @@ func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) 
 	}
 	for {
 		err := r.FetchLacking(ctx, network, next)
-		if exhausted := rounds > completionRounds; exhausted || !lack.Unread {
-			return exhausted && !lack.None(), err
+		if rounds > completionRounds {
+			return fastpay.Lack{}, err
+		}
+		if !lack.Unread {
+			return lack, err
 		}
 		r.AskNode()
 		if err := wake.Sleep(ctx, completionPause); err != nil {
-			return false, err
+			return fastpay.Lack{}, err
 		}
 	}
 }

@@ -28,14 +28,14 @@ type turn struct {
 	err   error
 }
 
-// covers reports whether the request named all of the given payments and lanes.
-func (t *turn) covers(lack fastpay.Lack) bool {
-	asked := make(map[fastpay.ID]bool, len(t.asked.IDs))
-	for _, id := range t.asked.IDs {
+// covers reports whether a request names all of the given payments and slots.
+func covers(request, lack fastpay.Lack) bool {
+	asked := make(map[fastpay.ID]bool, len(request.IDs))
+	for _, id := range request.IDs {
 		asked[id] = true
 	}
-	for lane := range lack.Lanes {
-		if _, ok := t.asked.Lanes[lane]; !ok {
+	for lane, from := range lack.Lanes {
+		if first, ok := request.Lanes[lane]; !ok || first > from {
 			return false
 		}
 	}
@@ -58,7 +58,7 @@ func (r *Replica) fetchInTurn(ctx context.Context, network Network, peers []p2p.
 		if missing.None() {
 			return true, nil
 		}
-		if last != nil && last.err == nil && !last.covers(missing) {
+		if last != nil && last.err == nil && !covers(last.asked, missing) {
 			peers = append(peers, last.peer)
 		}
 		var hedge <-chan time.Time

@@ -99,9 +99,7 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 	var slots []tx76.Slot
 	if err := r.Update(func(b *fastpay.Board) {
 		for i, q := range questions {
-			for _, k := range b.NoteNonce(q.Lane, nonces[i], at) {
-				slots = append(slots, tx76.Slot{Lane: lanes[i], Nonce: k})
-			}
+			slots = appendSlots(slots, q, b.NoteNonce(q.Lane, nonces[i], at))
 		}
 		for i, h := range holdings {
 			b.NoteHolding(questions[i].Lane, h, at)
@@ -114,21 +112,62 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 	}
 	errs := []error{unread}
 	for ; len(slots) > 0 && !r.hasNewBlock(); slots = slots[min(len(slots), maxQuestions):] {
-		some := slots[:min(len(slots), maxQuestions)]
-		outcomes, failed := r.chain.OutcomesAt(ctx, at.Number, at.Hash, some)
-		errs = append(errs, r.Update(func(b *fastpay.Board) {
-			for i, o := range outcomes {
-				if failed[i] == nil {
-					b.NoteOutcome(*o)
-				}
-			}
-		}))
-		for i, err := range failed {
-			if err != nil {
-				errs = append(errs, fmt.Errorf("lane of %s, slot %d: %w", some[i].Owner, some[i].Nonce, err))
-				break // the others probably failed for the same reason
+		errs = append(errs, r.readOutcomes(ctx, at, true, slots[:min(len(slots), maxQuestions)]))
+	}
+	return errors.Join(append(errs, r.readMissed(ctx, questions))...)
+}
+
+// readMissed reads the outcomes that the follower has skipped in blocks that are not final yet. Lanes that do not
+// fit in one read wait until those blocks are final.
+func (r *Replica) readMissed(ctx context.Context, questions []fastpay.LaneQuestion) error {
+	var latest fastpay.Block
+	var slots []tx76.Slot
+	r.Read(func(b *fastpay.Board) {
+		latest = b.Latest()
+		for _, q := range questions {
+			if missed := b.MissedSlots(q.Lane); len(slots)+len(missed) <= maxQuestions {
+				slots = appendSlots(slots, q, missed)
 			}
 		}
+	})
+	if len(slots) == 0 || r.hasNewBlock() {
+		return nil
 	}
-	return errors.Join(errs...)
+	// After a reorg the slots may be unused, and the search for them would go through the whole chain.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		_ = r.Wait(ctx, func(b *fastpay.Board) bool { return b.Latest() != latest }) // fails only if the read has ended
+	}()
+	if err := r.readOutcomes(ctx, latest, false, slots); ctx.Err() == nil {
+		return err
+	}
+	return nil // the new block starts another read
+}
+
+// readOutcomes reads the outcomes of slots that were used as of a block. Unless that block is final, it stores them only
+// if it is still the latest.
+func (r *Replica) readOutcomes(ctx context.Context, at fastpay.Block, final bool, slots []tx76.Slot) error {
+	outcomes, failed := r.chain.OutcomesAt(ctx, at.Number, at.Hash, slots)
+	stored := r.Update(func(b *fastpay.Board) {
+		for i, o := range outcomes {
+			if failed[i] == nil && (final || at == b.Latest()) {
+				b.NoteOutcome(*o)
+			}
+		}
+	})
+	for i, err := range failed {
+		if err != nil { // the others probably failed for the same reason
+			return errors.Join(stored, fmt.Errorf("lane of %s, slot %d: %w", slots[i].Owner, slots[i].Nonce, err))
+		}
+	}
+	return stored
+}
+
+func appendSlots(slots []tx76.Slot, q fastpay.LaneQuestion, nonces []uint64) []tx76.Slot {
+	for _, k := range nonces {
+		slots = append(slots, tx76.Slot{Lane: tx76.Lane{Owner: q.Lane.Sender, NonceKey: q.NonceKey}, Nonce: k})
+	}
+	return slots
 }

@@ -1,0 +1,42 @@
+package fastpay
+
+import "slices"
+
+// missedUse is a slot that a block has used before the Board had payments of its lane. The chain follower does not read
+// the outcomes of such lanes.
+type missedUse struct{ block, seq uint64 }
+
+// markMissed makes a lane unread until the slot's outcome is known, or the lane is read at that block or a later one.
+func (b *Board) markMissed(lane *laneRecords, m missedUse) {
+	if m.block > lane.readAt.Number {
+		lane.missed = append(lane.missed, m)
+	}
+	b.raiseQuestion(lane)
+}
+
+// dropMissed removes missed slots from a lane. If that ends the wait for the lane, its pending payments have changed.
+func (b *Board) dropMissed(lane *laneRecords, drop func(missedUse) bool) {
+	if len(lane.missed) == 0 {
+		return
+	}
+	if lane.missed = slices.DeleteFunc(lane.missed, drop); lane.unread() {
+		return
+	}
+	lane.missed = nil
+	first, _ := lane.find(lane.nonce)
+	for _, s := range lane.slots[first:] {
+		b.markSlotChanged(lane, s.seq)
+	}
+}
+
+// MissedSlots returns the slots of a lane that blocks have used with an unknown outcome since the lane was read. Its
+// payments are [Board.Unread] until those blocks are final, unless the caller reads the outcomes at the [Board.Latest]
+// block. It must pass them to [Board.NoteOutcome] only while that block is still the latest, because it can be replaced.
+func (b *Board) MissedSlots(l Lane) (slots []uint64) {
+	if lane := b.lanes[l.ID()]; lane != nil {
+		for _, m := range lane.missed {
+			slots = append(slots, m.seq)
+		}
+	}
+	return slots
+}
