@@ -56,7 +56,16 @@ func (b *Board) holdingCovers(rec *record) bool {
 		payer.out.Add(&payer.out, new(rec.tx.env.Debit()))
 		c.countArrived(&payer, rec)
 		if rec.tx.env.Seq == h.Nonce {
-			return payer.covered(h)
+			break
+		}
+	}
+	// The holding already lacks the debits of lower slots, but not all the credits that they cite.
+	for searched := 0; rec != nil && searched <= MaxExecutedBelow; searched++ {
+		if payer.covered(h) {
+			return true
+		}
+		if rec = rec.lane.predecessor(rec); rec != nil {
+			c.countArrived(&payer, rec)
 		}
 	}
 	return false

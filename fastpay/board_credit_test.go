@@ -47,6 +47,25 @@ func TestCitedCreditIsNeededUntilABlockHasIt(t *testing.T) {
 	p.requireCredit("after the credit", tx, false, false)
 }
 
+// A block that is not final has executed a credit, and the payment that cites it. The next payment spends the rest.
+func TestCreditOfAnExecutedPredecessorCounts(t *testing.T) {
+	p := newAccountPayee(t)
+	credit, unknown := p.n.pay(t, 0, 1, 8), p.n.pay(t, 1, 3, 1)
+	p.block(1, unknown)
+	first := p.n.pay(t, 1, 3, 6, on(unknown), citing(credit))
+	rest := p.n.pay(t, 1, 2, 7, on(first))
+	more := p.n.pay(t, 1, 2, 1, on(rest))
+	for _, each := range []*Tx{credit, first, rest, more} {
+		p.receive(each)
+	}
+	p.requireCredit("before the balance is read", rest, true, true)
+	p.answer(rest, 1, 5, false)
+	p.lags = true
+	p.block(1, credit, first)
+	p.requireCredit("within the credit", rest, false, false)
+	p.requireCredit("above the credit", more, true, false)
+}
+
 // The payee has never seen the executed predecessor that cites the credit.
 func TestUncitedCreditIsNeeded(t *testing.T) {
 	p := newAccountPayee(t)
