@@ -59,7 +59,7 @@ func (b *Board) holdingCovers(rec *record) bool {
 			break
 		}
 	}
-	// The holding already lacks the debits of lower slots, but not all the credits that they cite.
+	// The holding includes the debits of lower slots, but a credit that they cite may have arrived after it was read.
 	for searched := 0; rec != nil && searched <= MaxExecutedBelow; searched++ {
 		if payer.covered(h) {
 			return true

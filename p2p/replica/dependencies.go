@@ -41,8 +41,8 @@ type completion struct {
 	unavailable fastpay.Lack // see [Replica.complete]
 }
 
-// runCompletions processes the calls of Complete until ctx ends. Within a second of an attempt it makes another only
-// for dependencies that this attempt has not found unavailable.
+// runCompletions processes the calls of Complete until ctx ends. It asks for an unavailable dependency again only after a
+// second, or together with a new one.
 func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 	limit := rate.NewLimiter(completionRate, completionBurst)
 	done := make(map[fastpay.ID]completion)
