@@ -560,10 +560,11 @@ func (b *Board) refused(rec *record) bool {
 		return false
 	}
 	c := rec.committee
-	left := c.Total()
+	left, unread := c.Total(), b.chain.following && b.Unread(rec.tx.id)
 	for signer, r := range rec.rejects {
-		// A validator that has evicted an executed payment reports its slot as used. The payer must not pay again.
-		mayBeExecuted := rec.pinned && r.Code == NonceSeqTooLow
+		// A validator that has evicted an executed payment reports its slot as used. The payer must not pay again, even if it
+		// has evicted the payment and its promise too.
+		mayBeExecuted := (rec.pinned || unread) && r.Code == NonceSeqTooLow
 		if _, voted := rec.findVote(signer); !voted && !r.Retryable && !mayBeExecuted && signer < c.Len() {
 			left -= c.Weight(signer)
 		}

@@ -838,3 +838,22 @@ func TestUsedSlotDoesNotRejectAnOwnPayment(t *testing.T) {
 	}
 	equal(t, "stage", board.Stage(tx.ID()), StageUnknown)
 }
+
+// A refusal can bring back a payment that was evicted with its promise and its outcome.
+func TestUsedSlotDoesNotRejectAnUnreadPayment(t *testing.T) {
+	n := newNetwork4(t)
+	m := newModel(n, 1_100, 10)
+	executed, unexecuted := n.pay(t, 0, 1, 10), n.pay(t, 1, 2, 1)
+	noError(t, m.mine(5, includes(executed)))
+	w := newWatcher(m)
+	w.follow(1)
+	for tx, want := range map[*Tx]Stage{executed: StageFinalized, unexecuted: StageRejected} {
+		noError(t, w.AddTx(tx))
+		for signer := range 4 {
+			w.NoteReject(tx.ID(), signer, Reject{Code: NonceSeqTooLow})
+		}
+		equal(t, "stage before the read", w.Stage(tx.ID()), StageUnknown)
+		w.ask()
+		equal(t, "stage", w.Stage(tx.ID()), want)
+	}
+}
