@@ -32,7 +32,7 @@ func (b *Board) citesOpenCredit(rec *record) (cites, whole bool) {
 	top, uncited := rec, true
 	for executed := 0; rec != nil && executed <= MaxExecutedBelow; rec = rec.lane.predecessor(rec) {
 		for _, id := range rec.tx.env.Parents {
-			if q := b.records[id]; q == nil || q.use() == nil || !q.use().settled(q.tx) {
+			if q := b.records[id]; q == nil || !q.settled() {
 				return true, false
 			}
 			uncited = false

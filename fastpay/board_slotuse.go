@@ -41,6 +41,12 @@ func (b *Board) blockOf(at Block) *Block {
 // use returns the outcome of the payment's slot, or nil if none is known.
 func (r *record) use() *slotUse { return r.lane.use(r.tx.env.Seq) }
 
+// settled reports whether a block, final or not, has settled the payment.
+func (r *record) settled() bool {
+	u := r.use()
+	return u != nil && u.settled(r.tx)
+}
+
 // usedAfter reports whether the payment's slot was used in a block after the given number.
 func (r *record) usedAfter(number uint64) bool {
 	u := r.use()

@@ -41,7 +41,8 @@ type Plan struct {
 var ErrLaneGap = fmt.Errorf("%w: an earlier payment of the account is not known here", TemporaryUnavailable)
 
 // Plan finds the next slot of a lane and the credits to cite for amount, which includes the fee. It cites none if the
-// balance covers the amount, and otherwise as few as possible. If amount is nil, it finds only the slot and the Funds.
+// balance covers the amount, and otherwise as few as possible, preferring those that a block has already settled. If
+// amount is nil, it finds only the slot and the Funds.
 //
 // It returns a [NeedError] if the snapshot lacks state, and an error that wraps a [Code] if the payment cannot be made
 // now. Its cost is linear in the account's incoming payments that are not final.
@@ -104,6 +105,9 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 	if amount == nil {
 		return plan, nil
 	}
+	if settled := settledCredits(spare); s.coversWith(settled, &account.Balance, amount) {
+		spare = settled // a pending credit would make a payee in ordinary accounts wait for a block
+	}
 	for _, c := range spare {
 		if s.covers(&account.Balance, amount) || len(plan.Parents) == MaxParents {
 			break
@@ -117,6 +121,25 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 	}
 	slices.SortFunc(plan.Parents, ID.Cmp)
 	return plan, nil
+}
+
+// settledCredits returns the first [MaxParents] credits that a block has settled, whether or not it is final.
+func settledCredits(credits []*record) (settled []*record) {
+	for _, c := range credits {
+		if c.settled() && len(settled) < MaxParents {
+			settled = append(settled, c)
+		}
+	}
+	return settled
+}
+
+// coversWith is like covers with further credits.
+func (s *pathState) coversWith(credits []*record, balance, amount *uint256.Int) bool {
+	with := *s
+	for _, c := range credits {
+		with.count(c)
+	}
+	return with.covers(balance, amount)
 }
 
 // shortfall returns the INSUFFICIENT_FUNDS refusal of an amount. It names the block and every sum that was counted, which

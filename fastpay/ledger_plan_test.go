@@ -93,6 +93,23 @@ func TestPlanCitesTheFewestCredits(t *testing.T) {
 	refused(t, err, InsufficientFunds, "75 units are spendable at block 0, the payment needs 76 (10 confirmed, certified in 65, out 0)")
 }
 
+// A block that is not final has settled some credits. Payees accept a payment that cites only those without a further block.
+func TestPlanPrefersSettledCredits(t *testing.T) {
+	s := newScene(t, append([]uint64{10, 500}, slices.Repeat([]uint64{5}, MaxParents+1)...)...)
+	pending := s.certified(s.pay(1, 0, 500)).ID()
+	for i := range MaxParents + 1 {
+		s.mine(1, includes(s.certified(s.pay(2+i, 0, 5))))
+		s.me.board.ApplyChain(ChainView{Latest: s.chain.head(), Finalized: s.chain.states[0].block, Outcomes: s.chain.states[1+i].outcomes})
+	}
+	s.me.snap = NewSnapshot(s.chain.states[0].block)
+	for amount, settled := range map[uint64]int{10: 0, 11: 1, 20: 2, 10 + 5*MaxParents: MaxParents} {
+		parents := s.planned(amount).Parents
+		equal(t, "parents", len(parents), settled)
+		equal(t, "the pending credit is cited", slices.Contains(parents, pending), false)
+	}
+	equal(t, "only the pending credit is cited", slices.Equal(s.planned(11+5*MaxParents).Parents, []ID{pending}), true)
+}
+
 func TestPlanCitesAtMostEightCredits(t *testing.T) {
 	balances := []uint64{0}
 	for range MaxParents + 2 {

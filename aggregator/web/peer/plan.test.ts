@@ -48,6 +48,16 @@ test('credits are cited only if they are needed, the fewest, the largest first, 
   assert.throws(() => plan(board, 21n, { confirmed: '4' }), code('INSUFFICIENT_FUNDS'));
 });
 
+test('executed credits are cited instead of a larger pending one if they suffice', () => {
+  const board = scene();
+  const [small, large, middle] = [incoming(board, 'a', 1n), incoming(board, 'b', 10n), incoming(board, 'c', 5n)];
+  board.noteStage(small.id, 'FINALIZED');
+  board.noteStage(middle.id, 'INCLUDED');
+  assert.deepEqual(plan(board, 5n).parents, [middle.id]);
+  assert.deepEqual(plan(board, 6n).parents, [middle.id, small.id].sort());
+  assert.deepEqual(plan(board, 7n).parents, [large.id]);
+});
+
 test('a credit without a QC, in another token, to somebody else, or that expires soon counts nothing', () => {
   const board = scene();
   board.addTx(w.tx('a', { recipient: me, amount: 50n }));

@@ -191,13 +191,18 @@ function fundsOf(board: Board, pending: Record[], p: Payer, least: bigint): { re
   return { rest, spare };
 }
 
-/** fund returns the credits to cite, ascending: none if the rest covers amount and fee, else as few as do, the largest first. */
+/**
+ * fund returns the credits to cite, ascending: none if the rest covers amount and fee, else as few as do, the largest first.
+ * It chooses among the executed ones if they suffice, because a pending credit can make the payee wait for a block.
+ */
 function fund(board: Board, pending: Record[], q: Request, fee: bigint, least: bigint): Hex[] {
   const debit = q.amount + fee;
   const { rest, spare } = fundsOf(board, pending, q, least);
   const parents: Hex[] = [];
+  const executed = spare.filter((r) => isFinal(r) || r.hint === 'INCLUDED').slice(0, maxParents);
+  const suffice = executed.reduce((sum, r) => sum + r.tx.envelope.amount, rest) >= debit;
   let have = rest;
-  for (const r of spare) {
+  for (const r of suffice ? executed : spare) {
     if (have >= debit || parents.length === maxParents) break;
     parents.push(r.tx.id);
     have += r.tx.envelope.amount;
