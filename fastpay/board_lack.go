@@ -6,13 +6,30 @@ import "github.com/ethereum/go-ethereum/common"
 type Lack struct {
 	// Lanes maps the id of each lane with missing payments to the first slot to fetch.
 	Lanes map[common.Hash]uint64
-	IDs   []ID // payments that are missing, or whose QC is
+	// Single maps each of those lanes that lacks only one payment to that payment's id. One request can fetch many ids,
+	// but only one lane.
+	Single map[common.Hash]ID
+	IDs    []ID // payments that are missing, or whose QC is
 	// Unread is set if a lane's nonce or balance must first be read from the chain node.
 	Unread bool
 }
 
 // None reports whether nothing is missing.
 func (l Lack) None() bool { return !l.Unread && len(l.Lanes)+len(l.IDs) == 0 }
+
+// addBelow adds a payment's predecessors, starting at a slot.
+func (l *Lack) addBelow(rec *record, from uint64) {
+	lane := rec.lane.id
+	if _, listed := l.Lanes[lane]; !listed && from+1 == rec.tx.env.Seq && !opensGeneration(rec.tx) {
+		if l.Single == nil {
+			l.Single = make(map[common.Hash]ID)
+		}
+		l.Single[lane] = rec.tx.env.Prev
+	} else {
+		delete(l.Single, lane)
+	}
+	l.Lanes[lane] = from
+}
 
 // maxLack bounds the payments that Lack visits.
 const maxLack = 256
@@ -48,15 +65,15 @@ func (b *Board) Lack(id ID) Lack {
 			continue
 		}
 		below, pending := b.pendingBelow(rec)
-		if pending && b.records[below] != nil {
+		switch {
+		case pending && b.records[below] != nil:
 			todo = append(todo, below)
-		} else if pending && rec.lane.unread() {
+		case pending && rec.lane.unread():
 			lack.Unread = true
-		} else if pending {
-			lack.Lanes[rec.lane.id] = rec.lane.firstMissing(rec.lane.nonce, rec.tx.env.Seq-1)
-		}
-		if b.lacksDebit(rec.lane) {
-			lack.Lanes[rec.lane.id] = rec.lane.holding.Nonce // below all pending payments
+		case b.lacksDebit(rec.lane):
+			lack.addBelow(rec, rec.lane.holding.Nonce) // below all pending payments
+		case pending:
+			lack.addBelow(rec, rec.lane.firstMissing(rec.lane.nonce, rec.tx.env.Seq-1))
 		}
 		for _, cited := range b.citations(rec, !pending) {
 			q, state := b.citation(cited, rec)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/time/rate"
 )
@@ -17,10 +18,13 @@ const (
 	// maxIncomplete limits the payments that wait for their dependencies to be fetched. If the queue is full, the
 	// caller must try again later.
 	maxIncomplete = 1_024
+	// maxBatch limits the payments whose dependencies are fetched together.
+	maxBatch = 256
+	// maxBatchLanes limits the lanes that are fetched for them, because each takes a request of its own.
+	maxBatchLanes = maxParallel
 	// completionRounds limits the fetches for one payment. Each response can reveal more missing dependencies.
 	completionRounds = 8
-	// completionRate limits the payments completed per second. A wallet that is paid by busy payers can proceed without
-	// all dependencies.
+	// completionRate limits the batches plus their lanes per second, to the rate of requests that a validator accepts.
 	completionRate, completionBurst = 50, 200
 	// completionPause gives the chain node time to report which slots are used.
 	completionPause = 20 * time.Millisecond
@@ -35,80 +39,138 @@ func (r *Replica) Complete(id fastpay.ID) {
 	}
 }
 
-// completion is the last attempt to fetch a payment's dependencies.
+// completion is an attempt to fetch a payment's dependencies.
 type completion struct {
-	at          time.Time
-	unavailable fastpay.Lack // see [Replica.complete]
+	id    fastpay.ID
+	began time.Time
+	// lack is the missing evidence. After the attempt it is the evidence that no validator had.
+	lack   fastpay.Lack
+	rounds int  // pauses for the chain node, and changes of lack
+	waits  bool // for the next batch, because it is new, needs the chain node, or did not fit
 }
 
-// runCompletions processes the calls of Complete until ctx ends. It asks for an unavailable dependency again only after a
-// second, or together with a new one.
+// runCompletions processes the calls of Complete until ctx ends. Payments that arrive during a fetch share the next one.
 func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 	limit := rate.NewLimiter(completionRate, completionBurst)
-	done := make(map[fastpay.ID]completion)
+	last := make(map[fastpay.ID]*completion)
+	var batch []*completion
 	for {
-		var id fastpay.ID
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case id = <-r.incomplete:
+		for len(batch) == 0 || len(batch) < maxBatch && len(r.incomplete) > 0 {
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case id := <-r.incomplete:
+				if !r.due(last[id]) {
+					continue
+				}
+				if len(last) >= maxIncomplete {
+					clear(last)
+				}
+				last[id] = &completion{id: id, began: r.cfg.Now(), waits: true}
+				batch = append(batch, last[id])
+			}
 		}
-		now := r.cfg.Now()
-		if last := done[id]; now.Sub(last.at) < time.Second && !r.canFetch(id, last.unavailable) {
-			continue
+		var lanes int
+		var err error
+		if batch, lanes, err = r.fetchBatch(ctx, network, batch); err != nil && ctx.Err() == nil {
+			logger.Debugw("fetching payments' dependencies", "error", err)
 		}
-		if len(done) >= maxIncomplete {
-			clear(done)
-		}
-		if err := limit.Wait(ctx); err != nil {
+		if err := limit.WaitN(ctx, 1+lanes); err != nil {
 			return err
 		}
-		unavailable, err := r.complete(ctx, network, id)
-		if err != nil && ctx.Err() == nil {
-			logger.Debugw("fetching a payment's dependencies", "tx", id, "error", err)
-		}
-		done[id] = completion{now, unavailable}
 	}
 }
 
-// canFetch reports whether a payment lacks more than the unavailable dependencies, and their list does not wait for the
-// chain node.
-func (r *Replica) canFetch(id fastpay.ID, unavailable fastpay.Lack) bool {
-	var lack fastpay.Lack
+// due reports whether a payment needs another attempt after the given one, which may be nil. An unavailable dependency is
+// requested again only after a second, or together with a new one.
+func (r *Replica) due(last *completion) bool {
+	if last == nil {
+		return true
+	}
+	if last.waits {
+		return false // it is still in the batch
+	}
+	if r.cfg.Now().Sub(last.began) >= time.Second {
+		return true
+	}
+	lack := r.lackOf(last.id)
+	return !lack.Unread && !covers(last.lack, lack)
+}
+
+// lackOf returns a payment's missing dependencies, by id where possible.
+func (r *Replica) lackOf(id fastpay.ID) (lack fastpay.Lack) {
 	r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
-	return !lack.Unread && !covers(unavailable, lack)
+	for _, lane := range slices.SortedFunc(maps.Keys(lack.Single), common.Hash.Cmp) {
+		lack.IDs = append(lack.IDs, lack.Single[lane])
+		delete(lack.Lanes, lane)
+	}
+	return lack
 }
 
-// complete fetches a payment's dependencies until its rounds run out, or until no validator has the rest, which it then
-// returns. A round is a pause for the chain node or a change in the missing evidence.
-func (r *Replica) complete(ctx context.Context, network Network, id fastpay.ID) (unavailable fastpay.Lack, _ error) {
-	var lack fastpay.Lack
-	rounds := 0
-	next := func() fastpay.Lack {
-		last := lack
-		r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
-		if lack.Unread || !slices.Equal(lack.IDs, last.IDs) || !maps.Equal(lack.Lanes, last.Lanes) {
-			rounds++
+// fetchBatch fetches the dependencies of payments until their rounds run out, or no validator has the rest. It returns the
+// number of lanes that it requested, and after a pause the payments that have to wait for another call.
+func (r *Replica) fetchBatch(ctx context.Context, network Network, batch []*completion) (waiting []*completion, lanes int, err error) {
+	requested := make(map[common.Hash]bool)
+	err = r.FetchLacking(ctx, network, func() fastpay.Lack {
+		request := fastpay.Lack{Lanes: make(map[common.Hash]uint64)}
+		batch = slices.DeleteFunc(batch, func(c *completion) bool { return !c.update(r.lackOf(c.id)) })
+		for _, c := range batch {
+			// Until the lanes are read, the list may include payments that the chain executed long ago.
+			c.waits = c.lack.Unread || !addToRequest(&request, c.lack, requested)
 		}
-		// Until the lanes are read, the list may include payments that the chain executed long ago.
-		if lack.Unread || rounds > completionRounds {
-			return fastpay.Lack{}
+		return request
+	})
+	for _, c := range batch {
+		if c.lack.Unread {
+			c.rounds++
+			r.AskNode()
 		}
-		return lack
-	}
-	for {
-		err := r.FetchLacking(ctx, network, next)
-		if rounds > completionRounds {
-			return fastpay.Lack{}, err
-		}
-		if !lack.Unread {
-			return lack, err
-		}
-		r.AskNode()
-		if err := wake.Sleep(ctx, completionPause); err != nil {
-			return fastpay.Lack{}, err
+		if c.waits {
+			waiting = append(waiting, c)
 		}
 	}
+	if len(waiting) > 0 {
+		err = errors.Join(err, wake.Sleep(ctx, completionPause))
+	}
+	return waiting, len(requested), err
+}
+
+// update stores the missing evidence, and reports whether the attempt continues.
+func (c *completion) update(lack fastpay.Lack) bool {
+	if !lack.Unread && !(slices.Equal(lack.IDs, c.lack.IDs) && maps.Equal(lack.Lanes, c.lack.Lanes) && !c.lack.Unread) {
+		c.rounds++
+	}
+	if lack.None() || c.rounds > completionRounds {
+		c.lack, c.waits = fastpay.Lack{}, false
+		return false
+	}
+	c.lack = lack
+	return true
+}
+
+// addToRequest adds missing evidence to a request if that has room, and reports whether it did. requested collects the
+// lanes of all requests of the batch.
+func addToRequest(request *fastpay.Lack, lack fastpay.Lack, requested map[common.Hash]bool) bool {
+	if len(request.IDs) >= p2p.MaxSyncItems {
+		return false
+	}
+	all := true
+	for lane, from := range lack.Lanes {
+		if !requested[lane] && len(requested) == maxBatchLanes {
+			all = false
+			continue
+		}
+		requested[lane] = true
+		if first, listed := request.Lanes[lane]; !listed || from < first {
+			request.Lanes[lane] = from
+		}
+	}
+	for _, id := range lack.IDs {
+		if !slices.Contains(request.IDs, id) {
+			request.IDs = append(request.IDs, id)
+		}
+	}
+	return all
 }
 
 // maxCredits is the number of payments that [Replica.CompleteCredits] completes.
@@ -118,16 +180,19 @@ const maxCredits = 64
 //
 // Deprecated: Use planner.Planner.CompleteCredits, which fetches all that the account needs to spend those payments.
 func (r *Replica) CompleteCredits(ctx context.Context, network Network, account common.Address) error {
-	var ids []fastpay.ID
+	var batch []*completion
 	r.Read(func(b *fastpay.Board) {
 		for _, id := range b.Account(account, maxCredits) {
-			if tx, _ := b.Tx(id); tx.Recipient() == account && b.Proved(id) && !b.Lack(id).None() {
-				ids = append(ids, id)
+			if tx, _ := b.Tx(id); tx.Recipient() == account && b.Proved(id) {
+				batch = append(batch, &completion{id: id})
 			}
 		}
 	})
-	return errors.Join(parallel(len(ids), func(i int) error {
-		_, err := r.complete(ctx, network, ids[i])
-		return err
-	})...)
+	var errs []error
+	for len(batch) > 0 && ctx.Err() == nil {
+		var err error
+		batch, _, err = r.fetchBatch(ctx, network, batch)
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
 }

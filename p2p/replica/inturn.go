@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -86,8 +87,8 @@ func (r *Replica) fetchLack(ctx context.Context, network Network, peer p2p.PeerI
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	err := r.fetchIDs(ctx, network, peer, kind, lack.IDs) // first, because a long lane may use up the time
-	for lane, from := range lack.Lanes {
-		err = errors.Join(err, r.fetchLane(ctx, network, peer, lane, from))
-	}
-	return err
+	lanes := slices.Collect(maps.Keys(lack.Lanes))
+	return errors.Join(err, errors.Join(parallel(len(lanes), func(i int) error {
+		return r.fetchLane(ctx, network, peer, lanes[i], lack.Lanes[lanes[i]])
+	})...))
 }

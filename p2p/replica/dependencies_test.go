@@ -1,0 +1,118 @@
+package replica_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
+)
+
+// completing is a running payee that has received only the last payment of each lane, and a validator that has the others.
+type completing struct {
+	*replica.Replica
+	world     *world
+	net       *fakeNet
+	validator *replica.Replica
+	payers    int
+}
+
+func newCompleting(t *testing.T) (p *completing, stop func()) {
+	w := newWorld(t)
+	p = &completing{world: w, net: newFakeNet(), validator: w.replica(nil), Replica: w.replica(func(c *replica.Config) { c.Chain = &heldOutcome{} })}
+	p.net.join("validator", w.key(0), serve(p.validator))
+	block := fastpay.Block{Hash: common.Hash{1}, Time: 1_000}
+	p.Advance(fastpay.ChainView{Latest: block, Finalized: block}, time.Now())
+	return p, running(t, p.Replica, p.net)
+}
+
+// receive adds a payment of a new payer to the payee, and its predecessors to the validator.
+func (p *completing) receive(t *testing.T, predecessors int, parents ...fastpay.ID) fastpay.ID {
+	p.payers++
+	w, tx := p.world, p.world.tx(p.payers, 0, "", parents...)
+	for range predecessors {
+		require.NoError(t, p.validator.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(tx))) }))
+		env := tx.Envelope()
+		env.Seq, env.Prev = env.Seq+1, tx.ID()
+		var err error
+		tx, err = w.rules.SignTx(env, w.payer(p.payers))
+		require.NoError(t, err)
+	}
+	require.NoError(t, p.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(tx))) }))
+	return tx.ID()
+}
+
+// complete passes payments to Complete, and returns the requests of the next half second by kind.
+func (p *completing) complete(ids ...fastpay.ID) map[p2p.SyncKind]int {
+	before := len(p.net.requests(""))
+	for _, id := range ids {
+		p.Complete(id)
+	}
+	time.Sleep(490 * time.Millisecond) // in virtual time
+	requests := make(map[p2p.SyncKind]int)
+	for _, req := range p.net.requests("")[before:] {
+		requests[req.Kind]++
+	}
+	return requests
+}
+
+func (p *completing) requireComplete(t *testing.T, ids []fastpay.ID) {
+	t.Helper()
+	p.Read(func(b *fastpay.Board) {
+		for _, id := range ids {
+			_, complete := b.PendingClosure(id)
+			require.True(t, complete)
+		}
+	})
+}
+
+// Single predecessors are fetched together by id. Longer gaps take a request each, and more of them than fit into a batch
+// are completed without a further call. A dependency that nobody has does not hold up the others.
+func TestPaymentsAreCompletedTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t)
+		defer stop()
+		ids := []fastpay.ID{p.receive(t, 0, fastpay.ID{1})}
+		for i := range 100 {
+			ids = append(ids, p.receive(t, []int{3, 1, 1, 1, 1}[i%5]))
+		}
+		requests := p.complete(ids...)
+		p.requireComplete(t, ids[1:])
+		require.Equal(t, 20, requests[p2p.SyncLane])
+		require.Less(t, requests[p2p.SyncIDs], 10)
+	})
+}
+
+func TestUnavailableDependencyIsRequestedOnceASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t)
+		defer stop()
+		p.validator = p.world.replica(nil) // not the one that is connected
+		id := p.receive(t, 2)
+		once := map[p2p.SyncKind]int{p2p.SyncLane: 1}
+		require.Equal(t, once, p.complete(id, id, id))
+		require.Empty(t, p.complete(id))
+		time.Sleep(time.Second)
+		require.Equal(t, once, p.complete(id))
+
+		add(t, p.Replica, p.world.tx(p.payers, 0, ""))
+		require.Equal(t, map[p2p.SyncKind]int{p2p.SyncIDs: 1}, p.complete(id), "a new request does not wait")
+	})
+}
+
+func TestCompleteCreditsFetchesPredecessors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t)
+		defer stop()
+		var ids []fastpay.ID
+		for i := range 20 {
+			ids = append(ids, p.receive(t, i%4))
+		}
+		require.NoError(t, p.CompleteCredits(t.Context(), p.net, common.HexToAddress("0xb0b")))
+		p.requireComplete(t, ids)
+	})
+}
