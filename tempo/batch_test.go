@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/rpc"
@@ -54,6 +55,10 @@ func TestAccounts(t *testing.T) {
 	for i := range byte(50) {
 		lanes = append(lanes, tx76.Lane{Owner: account(i), NonceKey: laneKey})
 	}
+	var owners []common.Address
+	for _, lane := range lanes {
+		owners = append(owners, lane.Owner)
+	}
 	single := n.inProcess(t, Options{})
 	block := n.head()
 	var want []Account // the results of single reads
@@ -70,7 +75,10 @@ func TestAccounts(t *testing.T) {
 				balances, nonces, last, _ := c.AccountsAt(t.Context(), block.Number, block.Hash, token, lanes)
 				read, err := c.NoncesAt(t.Context(), block.Number, block.Hash, lanes[:50])
 				require.NoError(t, err)
+				held, err := c.BalancesAt(t.Context(), block.Number, block.Hash, token, owners)
+				require.NoError(t, err)
 				for i, want := range want {
+					require.Equal(t, want.Balance, held[i])
 					require.NoError(t, errs[i])
 					require.Equal(t, want, accounts[i])
 					require.Equal(t, want, Account{Balance: balances[i], Nonce: nonces[i], Last: last[i]})

@@ -60,15 +60,33 @@ func (c *Chain) HoldingsAt(ctx context.Context, number uint64, hash common.Hash,
 // BalanceAt returns the balance of owner in token, in token units, at the block with the given number and hash. It
 // returns the same errors as [Chain.Account].
 func (c *Chain) BalanceAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (uint256.Int, error) {
-	var word hexutil.Bytes
-	if err := c.call(ctx, balanceQuery(Header{Number: number, Hash: hash}, token, owner, &word)); err != nil {
-		return uint256.Int{}, fmt.Errorf("reading balance of %s in token %s at block %d: %w", owner, token, number, err)
-	}
-	balance, err := DecodeUint256(word)
+	balances, err := c.BalancesAt(ctx, number, hash, token, []common.Address{owner})
 	if err != nil {
-		return uint256.Int{}, fmt.Errorf("balance of %s in token %s: %w: %v", owner, token, ErrBadAnswer, err)
+		return uint256.Int{}, err
 	}
-	return balance, nil
+	return balances[0], nil
+}
+
+// BalancesAt is like [Chain.BalanceAt] for many owners, in as few requests as the node allows. It returns no balances if
+// any read fails.
+func (c *Chain) BalancesAt(ctx context.Context, number uint64, hash common.Hash, token common.Address, owners []common.Address) ([]uint256.Int, error) {
+	words := make([]hexutil.Bytes, len(owners))
+	queries := make([]query, len(owners))
+	for i, owner := range owners {
+		queries[i] = balanceQuery(Header{Number: number, Hash: hash}, token, owner, &words[i])
+	}
+	errs := c.batchEach(ctx, queries)
+	balances := make([]uint256.Int, len(owners))
+	for i, owner := range owners {
+		err := errs[i]
+		if err != nil {
+			return nil, fmt.Errorf("reading balance of %s in token %s at block %d: %w", owner, token, number, err)
+		}
+		if balances[i], err = DecodeUint256(words[i]); err != nil {
+			return nil, fmt.Errorf("balance of %s in token %s: %w: %v", owner, token, ErrBadAnswer, err)
+		}
+	}
+	return balances, nil
 }
 
 // OutcomeAt returns the outcome of the transaction that used a nonce. The nonce must have been used as of the block

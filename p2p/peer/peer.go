@@ -62,6 +62,7 @@ var _ interface {
 	replica.LanesReader
 	replica.HoldingsReader
 	replica.BalanceReader
+	replica.BalancesReader
 } = (*tempo.Chain)(nil)
 
 // Peer holds the resources that a role is built on. Create it with [Open].

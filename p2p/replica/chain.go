@@ -36,10 +36,17 @@ type HoldingsReader interface {
 
 // BalanceReader is the capability of a [LaneReader] to read ordinary accounts, in a network without a vault. Without it, a
 // payment that cites an unknown payment has an incomplete closure until that payment arrives, and a payee that lacks the
-// payer's earlier payments waits for the block.
+// payer's earlier payments waits for the block. It is called concurrently with the other methods.
 type BalanceReader interface {
 	// BalanceAt returns an account's balance of a token at a block.
 	BalanceAt(ctx context.Context, number uint64, hash common.Hash, token, owner common.Address) (uint256.Int, error)
+}
+
+// BalancesReader is the capability of a [BalanceReader] to read many accounts with fewer requests. Without it, a payee
+// accepts at most one returning payer per round trip to its node.
+type BalancesReader interface {
+	// BalancesAt is BalanceAt for many owners. An error applies to all of them.
+	BalancesAt(ctx context.Context, number uint64, hash common.Hash, token common.Address, owners []common.Address) ([]uint256.Int, error)
 }
 
 // chainReader is Config.Chain with the capabilities that the network uses.
@@ -47,7 +54,7 @@ type chainReader struct {
 	LanesReader
 	batchSize int            // lanes to read before checking for a newer block
 	holdings  HoldingsReader // nil: the Board gets no balances in the vault
-	balances  BalanceReader  // nil: the Board gets no balances of ordinary accounts
+	balances  BalancesReader // nil: the Board gets no balances of ordinary accounts
 }
 
 // newChainReader finds the capabilities of chain, and logs the missing ones.
@@ -62,7 +69,14 @@ func newChainReader(chain LaneReader, rules *fastpay.Rules) *chainReader {
 		if c.holdings, ok = chain.(HoldingsReader); !ok {
 			logger.Warnw("Config.Chain is not a HoldingsReader: payees cannot verify a payment's funding before its block", "missing", "HoldingsAt")
 		}
-	} else if c.balances, ok = chain.(BalanceReader); !ok {
+		return c
+	}
+	switch chain := chain.(type) {
+	case BalancesReader:
+		c.balances = chain
+	case BalanceReader:
+		c.balances = eachBalance{chain}
+	default:
 		logger.Warnw("Config.Chain is not a BalanceReader: a payment that cites an unknown payment stays incomplete", "missing", "BalanceAt")
 	}
 	return c
@@ -84,16 +98,38 @@ func (c *chainReader) readLanes(ctx context.Context, at fastpay.Block, lanes []t
 // readBalances returns the balances of the ordinary accounts that closures wait for, by the index of the question. It stops
 // at the first error.
 func (c *chainReader) readBalances(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) (map[int]uint256.Int, error) {
-	balances := make(map[int]uint256.Int)
+	byToken := make(map[common.Address][]int)
 	for i, q := range questions {
-		if !q.Balance || c.balances == nil {
-			continue
+		if q.Balance && c.balances != nil {
+			byToken[q.Lane.Asset] = append(byToken[q.Lane.Asset], i)
 		}
-		balance, err := c.balances.BalanceAt(ctx, at.Number, at.Hash, q.Lane.Asset, q.Lane.Sender)
+	}
+	balances := make(map[int]uint256.Int)
+	for token, indexes := range byToken {
+		owners := make([]common.Address, len(indexes))
+		for j, i := range indexes {
+			owners[j] = questions[i].Lane.Sender
+		}
+		read, err := c.balances.BalancesAt(ctx, at.Number, at.Hash, token, owners)
 		if err != nil {
 			return balances, err
 		}
-		balances[i] = balance
+		for j, i := range indexes {
+			balances[i] = read[j]
+		}
+	}
+	return balances, nil
+}
+
+// eachBalance implements [BalancesReader] with one request per account.
+type eachBalance struct{ BalanceReader }
+
+func (c eachBalance) BalancesAt(ctx context.Context, number uint64, hash common.Hash, token common.Address, owners []common.Address) (_ []uint256.Int, err error) {
+	balances := make([]uint256.Int, len(owners))
+	for i, owner := range owners {
+		if balances[i], err = c.BalanceAt(ctx, number, hash, token, owner); err != nil {
+			return nil, err
+		}
 	}
 	return balances, nil
 }

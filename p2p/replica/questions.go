@@ -5,44 +5,47 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/holiman/uint256"
 )
 
 // maxQuestions limits the lanes in one read.
 const maxQuestions = 256
 
+// Between blocks, at most urgentLanes are read for each urgentInterval. Lanes with certified payments come first.
 const (
-	// maxUrgent limits the lanes in one read between blocks. Lanes with certified payments come first.
-	maxUrgent = 16
-	// urgentPause is the minimum time between such reads.
-	urgentPause = 50 * time.Millisecond
+	urgentLanes    = 16
+	urgentInterval = 50 * time.Millisecond
 )
+
+// pace limits the reads between blocks. A slow node gets fewer and larger reads, so that its delay does not also lower the
+// number of payers that a payee can accept per second.
+type pace struct {
+	lanes int       // the limit for the next read
+	next  time.Time // its earliest start
+}
 
 // runQuestions reads the lanes that the Board asks about, after each block and each call of [Replica.AskNode], until
 // ctx ends. If the chain node is slow, pending questions are answered at the newest finalized block. Errors are logged,
 // and the next block retries.
 func (r *Replica) runQuestions(ctx context.Context) error {
+	urgent := &pace{lanes: urgentLanes}
 	for {
-		limit := maxQuestions
+		var paced *pace
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-r.newBlock:
 		case <-r.urgent:
-			if r.hasNewBlock() {
-				continue // the block would interrupt this read, and its own read covers the same lanes
-			}
-			limit = maxUrgent
+			paced = urgent
 		}
-		if err := r.answerQuestions(ctx, limit); err != nil && ctx.Err() == nil {
+		if err := r.answerQuestions(ctx, paced); err != nil && ctx.Err() == nil {
 			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
-		}
-		if limit == maxUrgent && wake.Sleep(ctx, urgentPause) != nil {
-			return ctx.Err()
 		}
 	}
 }
@@ -51,15 +54,25 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 func (r *Replica) AskNode() { r.urgent.Notify() }
 
 // answerQuestions answers the Board's questions at the newest finalized block, until a newer block arrives. After an
-// error from the chain node it still stores the answers that it has.
-func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
+// error from the chain node it still stores the answers that it has. paced is nil for the reads after a block.
+func (r *Replica) answerQuestions(ctx context.Context, paced *pace) error {
 	asked := make(map[fastpay.Lane]bool)
 	for {
+		limit := maxQuestions
+		if paced != nil {
+			// A new block would interrupt this read, and its own read covers the same lanes.
+			if err := wake.Sleep(ctx, time.Until(paced.next)); err != nil || r.hasNewBlock() {
+				return err
+			}
+			limit = paced.lanes
+			paced.next = time.Now().Add(urgentInterval) // also if there are no questions, because listing them is costly
+		}
+		began := time.Now()
 		var at fastpay.Block
 		var questions []fastpay.LaneQuestion
 		r.Read(func(b *fastpay.Board) { at, questions = b.Finalized(), b.Questions(limit) })
 		// Between blocks, only lanes with promised or certified payments justify a further read.
-		more := len(questions) == limit && (limit == maxQuestions || questions[limit-1].Urgent)
+		more := len(questions) == limit && (paced == nil || questions[limit-1].Urgent)
 		questions = slices.DeleteFunc(questions, func(q fastpay.LaneQuestion) bool { return asked[q.Lane] })
 		if len(questions) == 0 {
 			return nil
@@ -74,11 +87,11 @@ func (r *Replica) answerQuestions(ctx context.Context, limit int) error {
 				break
 			}
 		}
+		if paced != nil {
+			paced.lanes = min(max(int(urgentLanes*time.Since(began)/urgentInterval), urgentLanes), maxQuestions)
+		}
 		if err := errors.Join(errs...); err != nil || !more || r.hasNewBlock() {
 			return err
-		}
-		if limit == maxUrgent && wake.Sleep(ctx, urgentPause) != nil {
-			return ctx.Err()
 		}
 	}
 }
@@ -91,11 +104,14 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 	for i, q := range questions {
 		lanes[i] = tx76.Lane{Owner: q.Lane.Sender, NonceKey: q.NonceKey}
 	}
+	var balances map[int]uint256.Int
+	var unread error
+	var reading sync.WaitGroup
+	reading.Go(func() { balances, unread = r.chain.readBalances(ctx, at, questions) })
 	nonces, holdings, err := r.chain.readLanes(ctx, at, lanes)
-	if err != nil {
+	if reading.Wait(); err != nil {
 		return err
 	}
-	balances, unread := r.chain.readBalances(ctx, at, questions)
 	var slots []tx76.Slot
 	if err := r.Update(func(b *fastpay.Board) {
 		for i, q := range questions {

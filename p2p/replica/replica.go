@@ -24,7 +24,7 @@ type Config struct {
 	Rules  *fastpay.Rules
 	Limits fastpay.BoardLimits
 	// Chain reads lanes whose slots were used before this peer saw the blocks. It may be nil. It should also implement
-	// [LanesReader], and [HoldingsReader] in a vault network or [BalanceReader] in others. New logs each missing
+	// [LanesReader], and [HoldingsReader] in a vault network or [BalancesReader] in others. New logs each missing
 	// method.
 	Chain LaneReader
 	// Store persists the evidence. If nil, it is kept only in memory.
