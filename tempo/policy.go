@@ -48,7 +48,40 @@ func (e *RevertError) Error() string {
 // In a vault, it checks the token's [Backing], that the issuer allows the payer to send, and that the payee is not a
 // vault.
 func (c *Chain) CanTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
-	return c.source.canTransfer(ctx, block, token, from, to, memo)
+	return c.CanTransferEach(ctx, block, []TransferCall{{Token: token, From: from, To: to, Memo: memo}})[0]
+}
+
+// TransferCall holds the arguments of [Chain.CanTransfer].
+type TransferCall struct {
+	Token, From, To common.Address
+	Memo            common.Hash
+}
+
+// transferCheck is the queries that check one transfer. result interprets their responses, given an error for each.
+type transferCheck struct {
+	queries []query
+	result  func(errs []error) error
+}
+
+// CanTransferEach is like [Chain.CanTransfer] for many transfers, in as few requests as the node allows. It returns one
+// result for each.
+func (c *Chain) CanTransferEach(ctx context.Context, block Header, transfers []TransferCall) []error {
+	checks, results := make([]transferCheck, len(transfers)), make([]error, len(transfers))
+	var queries []query
+	failed := make(map[common.Address]error) // by token, so that a silent node costs one timeout and not one per transfer
+	for i, t := range transfers {
+		if failed[t.Token] == nil {
+			checks[i], failed[t.Token] = c.source.canTransfer(ctx, block, t)
+		}
+		results[i], queries = failed[t.Token], append(queries, checks[i].queries...)
+	}
+	errs := c.batchEach(ctx, queries)
+	for i, check := range checks {
+		if n := len(check.queries); results[i] == nil {
+			results[i], errs = check.result(errs[:n]), errs[n:]
+		}
+	}
+	return results
 }
 
 // payeeRefusal is the error for a transfer that the payee's receive policy refuses.

@@ -45,6 +45,22 @@ func TestCanTransferAsksThePayee(t *testing.T) {
 	require.ErrorContains(t, can(after, s.alice, s.bob), "refuses token "+tempo.PathUSD.Hex())
 }
 
+// Transfers that share a request have separate results.
+func TestCanTransferEach(t *testing.T) {
+	s := newScene(t, atT6)
+	block := s.call(s.bob, 0, tempo.PolicyRegistry, tempo.EncodeSetReceivePolicy(0, 1, common.Address{}))
+	var transfers []tempo.TransferCall
+	for _, to := range []common.Address{s.alice.address, s.bob.address, {}, s.alice.address} {
+		transfers = append(transfers, tempo.TransferCall{Token: tempo.PathUSD, From: s.alice.address, To: to})
+	}
+	results := s.client.CanTransferEach(t.Context(), block, transfers)
+	require.NoError(t, results[0])
+	require.ErrorIs(t, results[1], tx76.ErrReceivePolicy)
+	require.ErrorContains(t, results[2], "the recipient cannot hold tokens")
+	require.NoError(t, results[3])
+	require.Empty(t, s.client.CanTransferEach(t.Context(), block, nil))
+}
+
 // The follower reports a refused payment, and a log search returns the same outcome.
 func TestFollowerReportsRefusedPayments(t *testing.T) {
 	s := newScene(t, atT6)

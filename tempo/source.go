@@ -18,8 +18,8 @@ type accountSource interface {
 	// holdingQuery returns the one query whose result decodeHolding decodes.
 	holdingQuery(block Header, lane tx76.Lane, into *hexutil.Bytes) query
 	decodeHolding(lane tx76.Lane, result []byte) (tx76.Holding, error)
-	// canTransfer implements [Chain.CanTransfer].
-	canTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error
+	// canTransfer returns the check for [Chain.CanTransfer]. An error is the result for all transfers of the token.
+	canTransfer(ctx context.Context, block Header, t TransferCall) (transferCheck, error)
 
 	// outcomeFilter matches at least the logs of the transactions that used the given owners' nonce keys.
 	outcomeFilter(owners, keys []common.Hash) logFilter

@@ -63,32 +63,33 @@ func (tokenSource) decodeHolding(_ tx76.Lane, result []byte) (h tx76.Holding, er
 	return h, nil
 }
 
-func (s tokenSource) canTransfer(ctx context.Context, block Header, token, from, to common.Address, memo common.Hash) error {
+func (s tokenSource) canTransfer(ctx context.Context, block Header, t TransferCall) (transferCheck, error) {
 	var result, refusal hexutil.Bytes
-	queries := []query{{"eth_call", []any{callMsg{From: &from, To: token, Data: EncodeTransferWithMemo(to, new(uint256.Int), memo)}, pinnedTo(block)}, &result}}
+	queries := []query{{"eth_call", []any{callMsg{From: &t.From, To: t.Token, Data: EncodeTransferWithMemo(t.To, new(uint256.Int), t.Memo)}, pinnedTo(block)}, &result}}
 	known, err := s.chain.receive.check(ctx, s.chain, block)
 	if err != nil {
-		return err
+		return transferCheck{}, err
 	}
 	if known {
-		queries = append(queries, validateQuery(block, token, from, to, &refusal))
+		queries = append(queries, validateQuery(block, t.Token, t.From, t.To, &refusal))
 	}
-	errs := s.chain.batchEach(ctx, queries)
-	if revert, ok := revertOf(errs[0]); ok {
-		return fmt.Errorf("%w: %w", ErrPolicy, revert)
-	}
-	if err := errors.Join(errs...); err != nil || !known {
-		return err
-	}
-	switch why, err := DecodeValidateReceivePolicy(refusal); {
-	case err != nil:
-		return fmt.Errorf("receive policy of %s: %w: %v", to, ErrBadAnswer, err)
-	case why == RefusesToken:
-		return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses token %s", to, token))
-	case why == RefusesPayer:
-		return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses money from %s", to, from))
-	}
-	return nil
+	return transferCheck{queries, func(errs []error) error {
+		if revert, ok := revertOf(errs[0]); ok {
+			return fmt.Errorf("%w: %w", ErrPolicy, revert)
+		}
+		if err := errors.Join(errs...); err != nil || !known {
+			return err
+		}
+		switch why, err := DecodeValidateReceivePolicy(refusal); {
+		case err != nil:
+			return fmt.Errorf("receive policy of %s: %w: %v", t.To, ErrBadAnswer, err)
+		case why == RefusesToken:
+			return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses token %s", t.To, t.Token))
+		case why == RefusesPayer:
+			return payeeRefusal(fmt.Sprintf("the receive policy of %s refuses money from %s", t.To, t.From))
+		}
+		return nil
+	}}, nil
 }
 
 func (tokenSource) outcomeFilter(owners, keys []common.Hash) logFilter {

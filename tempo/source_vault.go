@@ -2,6 +2,7 @@ package tempo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 
@@ -48,29 +49,28 @@ func (s vaultSource) decodeHolding(lane tx76.Lane, result []byte) (tx76.Holding,
 }
 
 // canTransfer does not check the payee against the issuer's policy or a receive policy, because no token moves.
-func (s vaultSource) canTransfer(ctx context.Context, block Header, token, from, to common.Address, _ common.Hash) error {
-	backing, err := s.chain.Backing(ctx, block, token)
+func (s vaultSource) canTransfer(ctx context.Context, block Header, t TransferCall) (transferCheck, error) {
+	backing, err := s.chain.Backing(ctx, block, t.Token)
 	if err != nil {
-		return err
+		return transferCheck{}, err
 	}
 	if fault := backing.Fault(); fault != "" {
-		return vaultRefusal{tx76.ErrUnbacked, fault}
+		return transferCheck{}, vaultRefusal{tx76.ErrUnbacked, fault}
 	}
 	var allowed, code hexutil.Bytes
-	input := encodeCall(selectorIsAuthorizedSender, word(backing.policy), addressWord(from))
-	err = s.chain.batch(ctx, []query{
-		callQuery(block, PolicyRegistry, input, &allowed),
-		codeQuery(to, pinnedTo(block), &code),
-	})
-	switch {
-	case err != nil:
-		return fmt.Errorf("checking whether %s can pay %s: %w", from, to, err)
-	case bytes.Contains(code, vaultCodeMarker):
-		return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("money paid to %s would have no owner; withdraw the money and deposit it there", to)}
-	case len(allowed) != 32 || allowed[31] != 1:
-		return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
-	}
-	return nil
+	input := encodeCall(selectorIsAuthorizedSender, word(backing.policy), addressWord(t.From))
+	queries := []query{callQuery(block, PolicyRegistry, input, &allowed), codeQuery(t.To, pinnedTo(block), &code)}
+	return transferCheck{queries, func(errs []error) error {
+		switch err := cmp.Or(errs...); {
+		case err != nil:
+			return fmt.Errorf("checking whether %s can pay %s: %w", t.From, t.To, err)
+		case bytes.Contains(code, vaultCodeMarker):
+			return vaultRefusal{tx76.ErrVaultPayee, fmt.Sprintf("money paid to %s would have no owner; withdraw the money and deposit it there", t.To)}
+		case len(allowed) != 32 || allowed[31] != 1:
+			return fmt.Errorf("%w: %w", ErrPolicy, &RevertError{Data: SelectorPolicyForbids[:]})
+		}
+		return nil
+	}}, nil
 }
 
 // vaultRefusal is a reason not to certify a payment that the contract itself would settle.

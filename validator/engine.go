@@ -36,6 +36,7 @@ type engine struct {
 
 	settler  *settle.Settler
 	accounts AccountsReader // nil if the chain lacks it
+	policies *tempo.Chain   // see capabilities
 
 	requests chan request            // from Submit and gossip; a full channel means busy
 	updates  chan tempo.Update       // from the follower

@@ -31,8 +31,8 @@ type readResult struct {
 	err     error // from the node
 }
 
-// maxEagerReads is the number of reads in progress up to which a policy is read together with the lanes. A policy takes a
-// request of its own, which is wasted if the lane turns out to have no money.
+// maxEagerReads is the number of reads in progress up to which a policy is read together with the lanes. Its queries are
+// wasted if the lane turns out to have no money.
 const maxEagerReads = 16
 
 // retryShare leaves all but 1/retryShare of the queue of reads to new requests.
@@ -134,7 +134,7 @@ func (e *engine) noteLanes(read []readResult) {
 	}
 }
 
-// maxReads is the maximum number of lanes in one request.
+// maxReads is the maximum number of lanes or policies in one request.
 const maxReads = 256
 
 // runReader reads chain state for the engine until ctx ends.
@@ -172,18 +172,18 @@ func (e *engine) runReader(ctx context.Context) error {
 // groupSize returns the number of leading jobs that can be read in one request.
 func (e *engine) groupSize(jobs []readJob) int {
 	first := jobs[0].key
-	if e.accounts == nil || first.lane == (fastpay.Lane{}) {
+	if policy := first.lane == (fastpay.Lane{}); first.sponsor || policy && e.policies == nil || !policy && e.accounts == nil {
 		return 1
 	}
 	for n, job := range jobs {
-		if job.key.block != first.block || job.key.lane.Asset != first.lane.Asset {
+		if job.key.sponsor || job.key.block != first.block || job.key.lane.Asset != first.lane.Asset {
 			return n
 		}
 	}
 	return len(jobs)
 }
 
-// read reads a policy, the sponsor's balance, or lanes of one asset at one block.
+// read reads policies, the sponsor's balance, or lanes of one asset at one block.
 func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 	found := make([]readResult, len(jobs))
 	for i := range jobs {
@@ -194,7 +194,14 @@ func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 		found[0].err = e.settler.ReadBalance(ctx, fastpay.Block(first.block))
 		return found
 	case first.lane == (fastpay.Lane{}):
-		found[0].refusal, found[0].err = e.readPolicy(ctx, first)
+		for i, err := range e.readPolicies(ctx, jobs) {
+			if errors.Is(err, tempo.ErrPolicy) {
+				found[i].refusal = err
+			} else {
+				found[i].err = err
+			}
+			e.metrics.countRead("policy", found[i].err)
+		}
 		return found
 	}
 	accounts, errs := e.readLanes(ctx, jobs)
@@ -220,12 +227,14 @@ func (e *engine) readLanes(ctx context.Context, jobs []readJob) ([]tempo.Account
 	return e.accounts.Accounts(ctx, first.block, first.lane.Asset, lanes)
 }
 
-func (e *engine) readPolicy(ctx context.Context, key readKey) (refusal, err error) {
-	t := key.transfer
-	err = e.cfg.Chain.CanTransfer(ctx, key.block, t.Asset, t.Sender, t.Recipient, [32]byte{})
-	if errors.Is(err, tempo.ErrPolicy) {
-		refusal, err = err, nil
+func (e *engine) readPolicies(ctx context.Context, jobs []readJob) []error {
+	first := jobs[0].key
+	if t := first.transfer; e.policies == nil {
+		return []error{e.cfg.Chain.CanTransfer(ctx, first.block, t.Asset, t.Sender, t.Recipient, [32]byte{})}
 	}
-	e.metrics.countRead("policy", err)
-	return refusal, err
+	transfers := make([]tempo.TransferCall, len(jobs))
+	for i, job := range jobs {
+		transfers[i] = tempo.TransferCall{Token: job.key.transfer.Asset, From: job.key.transfer.Sender, To: job.key.transfer.Recipient}
+	}
+	return e.policies.CanTransferEach(ctx, first.block, transfers)
 }

@@ -140,7 +140,7 @@ func New(cfg Config) (*Validator, error) {
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
 		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, status: v.gates,
-		settler: v.settler, accounts: v.caps.accounts, mayVote: v.MayVote, missed: &v.missed,
+		settler: v.settler, accounts: v.caps.accounts, policies: v.caps.policies, mayVote: v.MayVote, missed: &v.missed,
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
 		commits:  make(chan []*fastpay.Promise),
