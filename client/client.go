@@ -145,7 +145,9 @@ func (c *Client) load() error {
 			return err
 		}
 	}
-	c.planner = planner.New(planner.Config{Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, Now: cfg.Now, Reserved: c.kind.reserved})
+	c.planner = planner.New(planner.Config{
+		Rules: cfg.Rules, Replica: c.replica, Chain: cfg.Chain, State: peer.StateReader(cfg.Chain), Now: cfg.Now, Reserved: c.kind.reserved,
+	})
 	if err := c.planner.Err(); err != nil {
 		logger.Warnw("this wallet can receive payments but cannot make any", "error", err)
 	}

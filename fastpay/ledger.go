@@ -2,6 +2,7 @@ package fastpay
 
 import (
 	"errors"
+	"math"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -13,6 +14,7 @@ import (
 type Ledger struct {
 	board     *Board
 	committee *Committee
+	newest    uint64 // see [Ledger.AsOf]
 }
 
 // Promise is a payment that this party has signed or voted for. For a validator it is the vote record of section 4.4.
@@ -30,8 +32,13 @@ type Promise struct {
 
 // NewLedger returns the ledger of one party for a committee.
 func NewLedger(board *Board, committee *Committee) *Ledger {
-	return &Ledger{board, committee}
+	return &Ledger{board, committee, math.MaxUint64}
 }
+
+// AsOf returns a ledger whose plans and funds omit the uncited credits that the Board received after the given
+// [Board.Version]. Each new payer requires a read of the chain, so without this limit a steady stream of them can keep a
+// caller answering a [NeedError] forever.
+func (l *Ledger) AsOf(version uint64) *Ledger { return &Ledger{l.board, l.committee, version} }
 
 // Committee returns the committee whose payments the ledger decides.
 func (l *Ledger) Committee() *Committee { return l.committee }

@@ -12,7 +12,7 @@ func (l *Ledger) UndecidedCredits(lane Lane, snap *Snapshot) ([]ID, error) {
 	e := newEvaluation(l.board, l.committee, snap)
 	spender := spenderOf(lane)
 	var ids []ID
-	for _, q := range e.incoming(lane, func(q *record) bool {
+	for _, q := range l.incoming(e, lane, func(q *record) bool {
 		_, state := e.credit(q.tx.id, spender)
 		return state == creditUndecided
 	}) {

@@ -84,7 +84,7 @@ func (l *Ledger) plan(lane Lane, snap *Snapshot, amount *uint256.Int, until uint
 	}
 	var spare []*record
 	if funds || amount != nil && !s.covers(&account.Balance, amount) {
-		spare, funds = e.uncited(lane, records, &s, plan.Seq, until), true
+		spare, funds = l.uncited(e, lane, records, &s, plan.Seq, until), true
 	}
 	if err := e.needs(); err != nil {
 		return Plan{}, err
@@ -227,10 +227,10 @@ func (l *Ledger) topOf(e *evaluation, lane *laneRecords, g *generation, nonce ui
 
 // uncited returns the account's pending credits that none of its pending payments cites and that are valid at least
 // until the given time, the largest first.
-func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, seq, until uint64) []*record {
+func (l *Ledger) uncited(e *evaluation, lane Lane, records *laneRecords, top *pathState, seq, until uint64) []*record {
 	next := spenderOf(lane)
 	next.tx.env.Seq, next.lane = seq, records
-	return e.incoming(lane, func(q *record) bool {
+	return l.incoming(e, lane, func(q *record) bool {
 		_, state := e.credit(q.tx.id, next)
 		return state == creditPending && q.path.expiry() >= until && !e.cited(q, next, top.branch)
 	})
@@ -238,14 +238,14 @@ func (e *evaluation) uncited(lane Lane, records *laneRecords, top *pathState, se
 
 // incoming selects among the certified payments to a lane's account that may be pending at the snapshot's block. It
 // returns the largest first.
-func (e *evaluation) incoming(lane Lane, selects func(*record) bool) []*record {
+func (l *Ledger) incoming(e *evaluation, lane Lane, selects func(*record) bool) []*record {
 	account := e.board.accounts[lane.Sender]
 	if account == nil {
 		return nil
 	}
 	var out []*record
 	look := func(rec *record) bool {
-		if rec.proved() && rec.tx.env.Asset == lane.Asset && selects(rec) {
+		if rec.arrival <= l.newest && rec.proved() && rec.tx.env.Asset == lane.Asset && selects(rec) {
 			out = append(out, rec)
 		}
 		return true

@@ -9,6 +9,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/courier"
+	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/p2p/planner"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -54,7 +55,7 @@ type Relay struct {
 func New(cfg Config) *Relay {
 	return &Relay{
 		cfg:          cfg,
-		planner:      planner.New(planner.Config{Rules: cfg.Rules, Replica: cfg.Replica, Chain: cfg.Chain, Now: cfg.Now}),
+		planner:      planner.New(planner.Config{Rules: cfg.Rules, Replica: cfg.Replica, Chain: cfg.Chain, State: peer.StateReader(cfg.Chain), Now: cfg.Now}),
 		courier:      courier.New(courier.Config{Replica: cfg.Replica, Now: cfg.Now}),
 		reservations: reservations{now: cfg.Now, byLane: make(map[common.Hash]*reservation)},
 	}

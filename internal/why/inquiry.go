@@ -202,7 +202,9 @@ func (q *Inquirer) payerFunds(ctx context.Context, rec *replica.Record) *documen
 
 // finalizedFunds reads an account's funds at the latest finalized block.
 func (q *Inquirer) finalizedFunds(ctx context.Context, owner, asset common.Address) (_ fastpay.Funds, at fastpay.Block, _ error) {
-	p := planner.New(planner.Config{Rules: q.Peer.Rules, Replica: q.Role.Replica(), Chain: q.Peer.Chain, Now: q.Peer.Now})
+	p := planner.New(planner.Config{
+		Rules: q.Peer.Rules, Replica: q.Role.Replica(), Chain: q.Peer.Chain, State: peer.StateReader(q.Peer.Chain), Now: q.Peer.Now,
+	})
 	q.Role.Replica().Read(func(b *fastpay.Board) { at = b.Finalized() })
 	if at.Hash != (common.Hash{}) {
 		p.Pin(at, nil, false, q.Peer.Now())

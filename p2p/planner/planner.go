@@ -21,6 +21,9 @@ type Config struct {
 	Rules   *fastpay.Rules
 	Replica *replica.Replica
 	Chain   Chain
+	// State, if not nil, replaces Chain for reading lanes and policies. An account's funds depend on those of everyone who
+	// has a pending payment to it, so an account with many payers needs a reader that batches its requests.
+	State StateReader
 	// Now is the peer's clock. Only differences matter.
 	Now func() time.Time
 	// Reserved returns the part of an account's balance that new payments must not promise. It may be nil.
@@ -31,6 +34,7 @@ type Config struct {
 type Planner struct {
 	cfg     Config
 	exits   ExitReader
+	state   StateReader
 	outside outsideBalances
 
 	mu       sync.Mutex     // guards next and height
@@ -61,6 +65,9 @@ type pendingBlock struct {
 func New(cfg Config) *Planner {
 	p := &Planner{cfg: cfg, turn: make(chan struct{}, 1), pinned: make(chan struct{})}
 	p.selectReaders()
+	if p.state = cfg.State; p.state == nil {
+		p.state = oneByOne{cfg.Chain, p.exits}
+	}
 	cfg.Replica.Read(func(b *fastpay.Board) { p.board = b })
 	return p
 }

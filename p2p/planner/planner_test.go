@@ -34,6 +34,7 @@ type world struct {
 	committee *fastpay.Committee
 	keys      []ed25519.PrivateKey // by signer index
 	refusal   error                // returned for every transfer
+	onRead    func()               // called for every lane that is read, if not nil
 }
 
 func newWorld(t *testing.T) *world {
@@ -78,6 +79,9 @@ func (w *world) pinAndTake(t *testing.T, number, at uint64) *Turn {
 }
 
 func (w *world) AccountAt(context.Context, uint64, common.Hash, common.Address, common.Address, uint256.Int) (uint256.Int, uint64, *tx76.Outcome, error) {
+	if w.onRead != nil {
+		w.onRead()
+	}
 	return *uint256.NewInt(100), 0, nil, nil
 }
 
@@ -344,5 +348,25 @@ func TestIdlePlannerRetainsBoundedProgress(t *testing.T) {
 		w.Follow(fastpay.Block{Number: 2}, step, w.cfg.Now())
 		require.True(t, w.next.forget)
 		require.Zero(t, len(w.next.step.Outcomes)+len(w.next.step.Balances))
+	}
+}
+
+// A payment of a new payer arrives during every read of the chain. The funds include the payments that preceded the call.
+func TestFundsAreReadWhilePaymentsKeepArriving(t *testing.T) {
+	w := newWorld(t)
+	turn := w.pinAndTake(t, 1, 1_000)
+	defer turn.Release()
+	var payers byte
+	w.onRead = func() {
+		payers++
+		require.Less(t, payers, byte(100), "the reads do not end")
+		w.credit(t, payers, 1, 2_000)
+	}
+	w.onRead()
+	for range 3 {
+		before := int64(payers)
+		funds, err := turn.Funds(t.Context(), alice, asset)
+		require.NoError(t, err)
+		require.Equal(t, before, funds.CertifiedIn.Int64())
 	}
 }

@@ -62,11 +62,17 @@ func (p *Planner) Err() error {
 }
 
 // withState runs decide under the replica's lock. Whenever the snapshot lacks state, it reads that from the node and
-// runs decide again.
+// runs decide again. Credits that arrive meanwhile are left to the next call.
 func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error) error {
+	var ledger *fastpay.Ledger
 	for read := 0; ; {
 		var err error
-		t.planner.cfg.Replica.Read(func(*fastpay.Board) { err = decide(t.ledger()) })
+		t.planner.cfg.Replica.Read(func(b *fastpay.Board) {
+			if ledger == nil {
+				ledger = t.ledger().AsOf(b.Version())
+			}
+			err = decide(ledger)
+		})
 		var need *fastpay.NeedError
 		if !errors.As(err, &need) {
 			return err
@@ -85,27 +91,64 @@ func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error
 func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
 	p := t.planner
 	at := p.snap.Block()
-	for _, lane := range need.Lanes {
-		balance, nonce, last, err := p.cfg.Chain.AccountAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender, lane.NonceKey(t.committee))
-		if err != nil {
-			return err
-		}
-		account, err := fastpay.NewAccount(lane, balance, nonce, last)
-		if err != nil {
-			return err
-		}
-		if account.Exiting, err = p.exits.ExitingAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender); err != nil {
-			return err
-		}
-		p.snap.SetAccount(lane, account)
-		p.cfg.Replica.Read(func(*fastpay.Board) { p.forgetBelow(lane.ID(), account.Nonce) })
+	accounts, err := p.state.Accounts(ctx, at, t.committee, need.Lanes)
+	if err != nil {
+		return err
 	}
-	for _, transfer := range need.Transfers {
-		refusal, err := p.cfg.Chain.RefusalAt(ctx, at.Number, at.Hash, transfer.Asset, transfer.Sender, transfer.Recipient)
-		if err != nil {
-			return err
-		}
-		p.snap.SetPolicy(transfer, refusal)
+	for i, lane := range need.Lanes {
+		p.snap.SetAccount(lane, accounts[i])
+		p.cfg.Replica.Read(func(*fastpay.Board) { p.forgetBelow(lane.ID(), accounts[i].Nonce) })
+	}
+	refusals, err := p.state.Refusals(ctx, at, need.Transfers)
+	if err != nil {
+		return err
+	}
+	for i, transfer := range need.Transfers {
+		p.snap.SetPolicy(transfer, refusals[i])
 	}
 	return nil
+}
+
+// StateReader reads the same state as a [Chain], for any number of lanes or transfers. Its methods are never called
+// concurrently, and return either a result for each argument or an error.
+type StateReader interface {
+	// Accounts reads the lanes of a committee's network.
+	Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error)
+	// Refusals returns why each transfer is forbidden, or nil for those that are allowed.
+	Refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) ([]error, error)
+}
+
+// oneByOne implements [StateReader] with separate requests for each lane and transfer.
+type oneByOne struct {
+	chain Chain
+	exits ExitReader
+}
+
+// Accounts implements [StateReader].
+func (r oneByOne) Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error) {
+	accounts := make([]fastpay.Account, len(lanes))
+	for i, lane := range lanes {
+		balance, nonce, last, err := r.chain.AccountAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender, lane.NonceKey(c))
+		if err != nil {
+			return nil, err
+		}
+		if accounts[i], err = fastpay.NewAccount(lane, balance, nonce, last); err != nil {
+			return nil, err
+		}
+		if accounts[i].Exiting, err = r.exits.ExitingAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender); err != nil {
+			return nil, err
+		}
+	}
+	return accounts, nil
+}
+
+// Refusals implements [StateReader].
+func (r oneByOne) Refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) (_ []error, err error) {
+	refusals := make([]error, len(transfers))
+	for i, t := range transfers {
+		if refusals[i], err = r.chain.RefusalAt(ctx, at.Number, at.Hash, t.Asset, t.Sender, t.Recipient); err != nil {
+			return nil, err
+		}
+	}
+	return refusals, nil
 }

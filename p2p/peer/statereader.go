@@ -1,0 +1,65 @@
+package peer
+
+import (
+	"context"
+	"errors"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/planner"
+	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/ethereum/go-ethereum/common"
+)
+
+// StateReader returns a value for [planner.Config.State] that reads many lanes or policies with one request. It returns nil
+// unless chain is a [*tempo.Chain], because the methods of a wrapper must not be bypassed.
+func StateReader(chain planner.Chain) planner.StateReader {
+	if c, ok := chain.(*tempo.Chain); ok {
+		return batchedState{c}
+	}
+	return nil
+}
+
+type batchedState struct{ chain *tempo.Chain }
+
+// Accounts implements [planner.StateReader].
+func (s batchedState) Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error) {
+	byToken := make(map[common.Address][]int)
+	for i, lane := range lanes {
+		byToken[lane.Asset] = append(byToken[lane.Asset], i)
+	}
+	accounts := make([]fastpay.Account, len(lanes))
+	for token, indexes := range byToken {
+		keys := make([]tx76.Lane, len(indexes))
+		for j, i := range indexes {
+			keys[j] = tx76.Lane{Owner: lanes[i].Sender, NonceKey: lanes[i].NonceKey(c)}
+		}
+		read, errs := s.chain.Accounts(ctx, tempo.Header(at), token, keys)
+		for j, i := range indexes {
+			err := errs[j]
+			if err == nil {
+				accounts[i], err = fastpay.NewAccount(lanes[i], read[j].Balance, read[j].Nonce, read[j].Last)
+			}
+			if err != nil {
+				return nil, err
+			}
+			accounts[i].Exiting = read[j].Exiting
+		}
+	}
+	return accounts, nil
+}
+
+// Refusals implements [planner.StateReader].
+func (s batchedState) Refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) ([]error, error) {
+	calls := make([]tempo.TransferCall, len(transfers))
+	for i, t := range transfers {
+		calls[i] = tempo.TransferCall{Token: t.Asset, From: t.Sender, To: t.Recipient}
+	}
+	refusals := s.chain.CanTransferEach(ctx, tempo.Header(at), calls)
+	for _, err := range refusals {
+		if err != nil && !errors.Is(err, tempo.ErrPolicy) {
+			return nil, err
+		}
+	}
+	return refusals, nil
+}
