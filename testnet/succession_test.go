@@ -9,6 +9,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
@@ -85,6 +86,26 @@ func TestApprovalsWaitForTheirProposal(t *testing.T) {
 		v.cutOff("grace")
 		v.restart(t, "grace", vfs.NewCrashableMem())
 		waitBlocks(t, ctx, v.Peer("dave"), 20)
+		v.net.Heal()
+		book := v.Peer("grace").Validator.Successions()
+		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
+	})
+}
+
+// A validator that is cut off reads the approvals of a proposal, and its node prunes them before the proposal arrives.
+func TestApprovalsOutlastTheirLogs(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		const kept = 16 // blocks
+		v := startReady(t, ctx, 72, func(cfg *testnet.Config) {
+			quickEpochs(cfg)
+			cfg.EditChain = func(c *devchain.Config) { c.KeepReceipts = kept }
+		})
+		defer v.close(t)
+		v.cutOff("grace")
+		p := v.propose(t, "dave", uint64(time.Now().Unix())+600, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+		waitBlocks(t, ctx, v.Peer("dave"), 2*kept)
 		v.net.Heal()
 		book := v.Peer("grace").Validator.Successions()
 		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)

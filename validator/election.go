@@ -28,6 +28,8 @@ type election struct {
 	saved     uint64            // the value of read in the store
 	seen      uint64            // the finalized block of the last update
 	signed    common.Hash       // the proposal for which this validator has signed a succession vote
+	// unapplied holds the approvals that wait for a proposal. The node may prune their logs before it arrives.
+	unapplied []tempo.Memo
 }
 
 // electionRecord is the stored form of an election.
@@ -50,7 +52,7 @@ func newElection(cfg *Config, caps *capabilities, store *journal) (*election, er
 // begin starts or resumes the election of the last committee's successor, if this validator is a member.
 func (e *election) begin() error {
 	last := e.book.Last()
-	e.committee, e.election, e.read, e.saved, e.signed = common.Hash{}, nil, 0, 0, common.Hash{}
+	e.committee, e.election, e.read, e.saved, e.signed, e.unapplied = common.Hash{}, nil, 0, 0, common.Hash{}, nil
 	key := e.cfg.Signer.Key()
 	if _, member := last.Index(key[:]); !member {
 		return nil
@@ -124,7 +126,7 @@ var errStore = errors.New("the election could not be stored")
 func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	followed := e.read == e.seen && e.read > 0
 	e.seen = u.Finalized.Number
-	token, address := common.Address(e.book.Network().Fees.FeeToken), fastpay.ApprovalAddress(e.committee)
+	address := fastpay.ApprovalAddress(e.committee)
 	if followed && !u.MayName(address) {
 		e.read = u.Finalized.Number
 		if e.read < e.saved+maxUnsaved {
@@ -132,20 +134,14 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		}
 		return e.save(false)
 	}
-	from := e.read + 1
-	if e.read == 0 {
-		first, err := e.firstBlockAt(ctx, e.book.Last().Start(), u.Finalized)
-		if err != nil {
+	if len(e.unapplied) == 0 {
+		var err error
+		if e.unapplied, err = e.unread(ctx, address, u.Finalized); err != nil {
 			return err
 		}
-		from = first
-	}
-	memos, err := e.caps.memos.Memos(ctx, token, address, from, u.Finalized.Number)
-	if err != nil {
-		return err
 	}
 	changed := false
-	for len(memos) > 0 {
+	for memos := e.unapplied; len(memos) > 0; e.unapplied = memos {
 		block := memos[0].Block
 		var approvals []fastpay.Approval
 		for len(memos) > 0 && memos[0].Block == block {
@@ -173,6 +169,17 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	}
 	e.book.Choose(e.election.Chosen())
 	return nil
+}
+
+// unread returns the transfers to the approval account after the last block that was read, up to final.
+func (e *election) unread(ctx context.Context, address common.Address, final tempo.Header) (_ []tempo.Memo, err error) {
+	from := e.read + 1
+	if e.read == 0 {
+		if from, err = e.firstBlockAt(ctx, e.book.Last().Start(), final); err != nil {
+			return nil, err
+		}
+	}
+	return e.caps.memos.Memos(ctx, common.Address(e.book.Network().Fees.FeeToken), address, from, final.Number)
 }
 
 // save stores the election. A choice must be synced before it is announced.
