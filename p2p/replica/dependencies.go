@@ -60,14 +60,17 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 			case <-ctx.Done():
 				return ctx.Err()
 			case id := <-r.incomplete:
-				if !r.due(last[id]) {
-					continue
+				switch c := last[id]; {
+				case !r.due(c):
+				case c != nil && c.waits:
+					c.rounds = 0 // it is still in the batch
+				default:
+					if len(last) >= maxIncomplete {
+						clear(last)
+					}
+					last[id] = &completion{id: id, began: r.cfg.Now(), waits: true}
+					batch = append(batch, last[id])
 				}
-				if len(last) >= maxIncomplete {
-					clear(last)
-				}
-				last[id] = &completion{id: id, began: r.cfg.Now(), waits: true}
-				batch = append(batch, last[id])
 			}
 		}
 		var lanes int
@@ -84,17 +87,11 @@ func (r *Replica) runCompletions(ctx context.Context, network Network) error {
 // due reports whether a payment needs another attempt after the given one, which may be nil. An unavailable dependency is
 // requested again only after a second, or together with a new one.
 func (r *Replica) due(last *completion) bool {
-	if last == nil {
-		return true
-	}
-	if last.waits {
-		return false // it is still in the batch
-	}
-	if r.cfg.Now().Sub(last.began) >= time.Second {
+	if last == nil || !last.waits && r.cfg.Now().Sub(last.began) >= time.Second {
 		return true
 	}
 	lack := r.lackOf(last.id)
-	return !lack.Unread && !covers(last.lack, lack)
+	return !lack.Unread && (last.waits || !covers(last.lack, lack))
 }
 
 // lackOf returns a payment's missing dependencies, by id where possible.
@@ -137,7 +134,8 @@ func (r *Replica) fetchBatch(ctx context.Context, network Network, batch []*comp
 
 // update stores the missing evidence, and reports whether the attempt continues.
 func (c *completion) update(lack fastpay.Lack) bool {
-	if !lack.Unread && !(slices.Equal(lack.IDs, c.lack.IDs) && maps.Equal(lack.Lanes, c.lack.Lanes) && !c.lack.Unread) {
+	changed := c.lack.Unread || !slices.Equal(lack.IDs, c.lack.IDs) || !maps.Equal(lack.Lanes, c.lack.Lanes)
+	if changed && !lack.Unread {
 		c.rounds++
 	}
 	if lack.None() || c.rounds > completionRounds {

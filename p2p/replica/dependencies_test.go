@@ -1,6 +1,7 @@
 package replica_test
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,9 +23,20 @@ type completing struct {
 	payers    int
 }
 
-func newCompleting(t *testing.T) (p *completing, stop func()) {
+// slowNode is a chain node on which no lane is used.
+type slowNode struct {
+	replica.LaneReader
+	delay time.Duration
+}
+
+func (n slowNode) NonceAt(context.Context, uint64, common.Hash, common.Address, uint256.Int) (uint64, error) {
+	time.Sleep(n.delay)
+	return 0, nil
+}
+
+func newCompleting(t *testing.T, node slowNode) (p *completing, stop func()) {
 	w := newWorld(t)
-	p = &completing{world: w, net: newFakeNet(), validator: w.replica(nil), Replica: w.replica(func(c *replica.Config) { c.Chain = &heldOutcome{} })}
+	p = &completing{world: w, net: newFakeNet(), validator: w.replica(nil), Replica: w.replica(func(c *replica.Config) { c.Chain = node })}
 	p.net.join("validator", w.key(0), serve(p.validator))
 	block := fastpay.Block{Hash: common.Hash{1}, Time: 1_000}
 	p.Advance(fastpay.ChainView{Latest: block, Finalized: block}, time.Now())
@@ -74,7 +87,7 @@ func (p *completing) requireComplete(t *testing.T, ids []fastpay.ID) {
 // are completed without a further call. A dependency that nobody has does not hold up the others.
 func TestPaymentsAreCompletedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, stop := newCompleting(t)
+		p, stop := newCompleting(t, slowNode{})
 		defer stop()
 		ids := []fastpay.ID{p.receive(t, 0, fastpay.ID{1})}
 		for i := range 100 {
@@ -89,7 +102,7 @@ func TestPaymentsAreCompletedTogether(t *testing.T) {
 
 func TestUnavailableDependencyIsRequestedOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, stop := newCompleting(t)
+		p, stop := newCompleting(t, slowNode{})
 		defer stop()
 		p.validator = p.world.replica(nil) // not the one that is connected
 		id := p.receive(t, 2)
@@ -104,9 +117,24 @@ func TestUnavailableDependencyIsRequestedOnceASecond(t *testing.T) {
 	})
 }
 
+// A caller repeats its call once, when the lane has been read. That suffices even if the first attempt is just ending.
+func TestCallAfterTheLaneIsReadIsNotLost(t *testing.T) {
+	for delay := 5 * time.Millisecond; delay < 300*time.Millisecond; delay += 10 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			p, stop := newCompleting(t, slowNode{delay: delay})
+			defer stop()
+			id := p.receive(t, 1)
+			p.Complete(id)
+			require.NoError(t, p.Wait(t.Context(), func(b *fastpay.Board) bool { return !b.Unread(id) }))
+			p.complete(id)
+			p.requireComplete(t, []fastpay.ID{id})
+		})
+	}
+}
+
 func TestCompleteCreditsFetchesPredecessors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, stop := newCompleting(t)
+		p, stop := newCompleting(t, slowNode{})
 		defer stop()
 		var ids []fastpay.ID
 		for i := range 20 {
