@@ -76,6 +76,9 @@ type seatState struct {
 	ledger *fastpay.Ledger
 	// closed is the reason why nothing is signed for the committee, or nil.
 	closed error
+	// unsigned holds the stored votes that an earlier run did not sign, until the seat may sign. They are not pooled,
+	// because the payments that arrive during recovery could evict them.
+	unsigned []*fastpay.Tx
 }
 
 // gate opens or closes signing for a committee.
@@ -399,7 +402,7 @@ func (e *engine) pin(u tempo.Update) {
 	e.header, e.seen = u.Finalized, u.FinalizedSeen
 	e.metrics.pinned.Set(float64(e.header.Number))
 	e.replica.Read(e.settler.FollowBoard) // the block may have released reservations
-	e.retry(e.pool.all())
+	e.retryAll()
 	e.metrics.pool.Set(float64(e.pool.len()))
 }
 
@@ -432,6 +435,17 @@ func (e *engine) announce(u tempo.Update) {
 	default:
 	}
 	e.views <- view
+}
+
+// retryAll decides again on the unsigned votes and on all pooled payments that are not dormant.
+func (e *engine) retryAll() {
+	for _, s := range e.seats.each() {
+		if len(s.unsigned) > 0 && e.mayDecide(s) == nil {
+			e.retry(s.unsigned)
+			s.unsigned = nil
+		}
+	}
+	e.retry(e.pool.all())
 }
 
 // retry decides again on pooled payments.
@@ -523,7 +537,7 @@ func (e *engine) setGate(g gate) {
 	e.status.set(g.committee, nil)
 	logger.Infow("signing is enabled", "committee", g.committee, "epoch", s.committee.Epoch())
 	e.metrics.signing.Set(1)
-	e.retry(e.pool.all())
+	e.retryAll()
 }
 
 // withdraw drops a committee's decided votes that the committer has not taken yet.

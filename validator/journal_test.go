@@ -84,6 +84,22 @@ func TestUnsignedVotesAreSignedOnceOpen(t *testing.T) {
 	require.Empty(t, e.outbox)
 }
 
+// The payments that arrive during recovery fill the pool, and do not displace a stored vote.
+func TestUnsignedVoteOutlastsAFullPool(t *testing.T) {
+	w := newFixture(t)
+	store, stored := w.store(vfs.NewMem()), w.tx(0, 0, "")
+	w.votes(w.journal(store), stored)
+	v := w.validator(store)
+	v.engine.pool.limit = 2
+	for payer := range 2 {
+		w.submit(v.engine, w.tx(1+payer, 0, ""))
+	}
+	e := w.openEngine(v)
+	w.serveReads(e)
+	require.Len(t, e.outbox, 3)
+	require.Equal(t, stored.ID(), e.outbox[0].Tx.ID())
+}
+
 // After a restart, a conflicting payment for a slot with a stored vote is refused.
 func TestVoteOnRecordDecidesTheSlot(t *testing.T) {
 	w := newFixture(t)

@@ -172,7 +172,7 @@ func newEngine(v *Validator) (*engine, error) {
 					// A stored vote that was never signed and has not expired is signed once the seat may sign.
 					signed := b.Voted(p.Tx.ID(), s.index)
 					if expiry := p.Tx.Envelope().ValidBefore; !signed && (guard == nil || expiry > guard.Time) {
-						e.pool.add(p.Tx)
+						state.unsigned = append(state.unsigned, p.Tx)
 					}
 				}
 			}

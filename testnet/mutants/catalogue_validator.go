@@ -126,7 +126,7 @@ var persistence = []mutant{
 	behavior("abstain", "4.4: a validator abstains if its store lacks an own vote",
 		journal.first("has", "return true, nil")),
 	behavior("unsigned-votes", "4.4: stored votes that were never signed are signed after recovery",
-		validator.skip("newEngine", "e.pool.add(p.Tx)")),
+		validator.skip("newEngine", "state.unsigned = append(state.unsigned, p.Tx)")),
 	decision("evict-after-expiry", "4.4: a vote is not evicted before it expires",
 		remnant.always("retireExpired", "lane.expired(rec.tx)")),
 	decision("remnant-bars", "4.4: an evicted vote still binds its slot",
