@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,7 +41,9 @@ func newCompleting(t *testing.T, node slowNode) (p *completing, stop func()) {
 	p.net.join("validator", w.key(0), serve(p.validator))
 	block := fastpay.Block{Hash: common.Hash{1}, Time: 1_000}
 	p.Advance(fastpay.ChainView{Latest: block, Finalized: block}, time.Now())
-	return p, running(t, p.Replica, p.net)
+	stop = running(t, p.Replica, p.net)
+	synctest.Wait() // the read after that block must not race with the payments
+	return p, stop
 }
 
 // receive adds a payment of a new payer to the payee, and its predecessors to the validator.
@@ -93,6 +96,8 @@ func TestPaymentsAreCompletedTogether(t *testing.T) {
 		for i := range 100 {
 			ids = append(ids, p.receive(t, []int{3, 1, 1, 1, 1}[i%5]))
 		}
+		p.AskNode()
+		require.NoError(t, p.Wait(t.Context(), func(b *fastpay.Board) bool { return !slices.ContainsFunc(ids, b.Unread) }))
 		requests := p.complete(ids...)
 		p.requireComplete(t, ids[1:])
 		require.Equal(t, 20, requests[p2p.SyncLane])
