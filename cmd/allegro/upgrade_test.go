@@ -82,11 +82,17 @@ func (l *lab) requireOrder(name string, want map[string]any) {
 func startOlderNetwork(t *testing.T, commit string) (l *lab, current *processes.Net) {
 	t.Helper()
 	older := buildCommit(t, commit)
-	dir := filepath.Join(t.TempDir(), "net")
-	out, err := exec.CommandContext(t.Context(), older, "testnet", "--dir", dir, "init", "--validators", "4", "--block-time", "1s").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	network, err := processes.Open(dir, older)
-	require.NoError(t, err)
+	var dir string
+	var network *processes.Net
+	// Programs before 2a65eff do not claim their ports, so another test's network may be about to use the same ones.
+	for attempt := 0; attempt == 0 || commit != "2a65eff" && !network.ClaimPorts(); attempt++ {
+		require.Less(t, attempt, 5, "the ports cannot be claimed")
+		dir = filepath.Join(t.TempDir(), "net")
+		out, err := exec.CommandContext(t.Context(), older, "testnet", "--dir", dir, "init", "--validators", "4", "--block-time", "1s").CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		network, err = processes.Open(dir, older)
+		require.NoError(t, err)
+	}
 	l = newLabIn(t, network, 5*time.Minute)
 	l.up()
 	l.pay("alice", "bob", "1", "finalized")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"sync/atomic"
 )
@@ -70,6 +71,13 @@ func claim(first, count int) bool {
 		}
 	}
 	return true
+}
+
+// ClaimPorts reserves the ports of a network with its own chain for about a minute, as creating it does. It is for networks
+// that release 311ca2d has created, and returns false if another network has reserved them.
+func (n *Net) ClaimPorts() bool {
+	chain, err := netip.ParseAddrPort(n.state.ChainAddr)
+	return err == nil && claim(int(chain.Port()), 1+portsPerPeer*len(n.state.Spec.peers()))
 }
 
 // portsFrom returns count ports starting at first, or nil if one of them is unavailable.
