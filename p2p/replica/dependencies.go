@@ -94,12 +94,18 @@ func (r *Replica) due(last *completion) bool {
 	return !lack.Unread && (last.waits || !covers(last.lack, lack))
 }
 
-// lackOf returns a payment's missing dependencies, by id where possible.
+// lackOf returns a payment's missing dependencies, by id where possible. It lists no more lanes than fit into a batch,
+// because the payment would otherwise wait for room forever.
 func (r *Replica) lackOf(id fastpay.ID) (lack fastpay.Lack) {
 	r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
 	for _, lane := range slices.SortedFunc(maps.Keys(lack.Single), common.Hash.Cmp) {
 		lack.IDs = append(lack.IDs, lack.Single[lane])
 		delete(lack.Lanes, lane)
+	}
+	if len(lack.Lanes) > maxBatchLanes {
+		for _, lane := range slices.SortedFunc(maps.Keys(lack.Lanes), common.Hash.Cmp)[maxBatchLanes:] {
+			delete(lack.Lanes, lane)
+		}
 	}
 	return lack
 }

@@ -122,6 +122,30 @@ func TestUnavailableDependencyIsRequestedOnceASecond(t *testing.T) {
 	})
 }
 
+// A payment and its eight parents lack nine lanes, which is more than a batch holds, and nobody has them.
+func TestAttemptWithManyUnavailableLanesEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t, slowNode{})
+		defer stop()
+		w := p.world
+		third := func(payer int, to common.Address, parents ...fastpay.ID) fastpay.ID {
+			env := w.tx(payer, 0, "", parents...).Envelope()
+			env.Seq, env.Prev, env.Recipient = 2, fastpay.ID{byte(payer), 1}, to
+			tx, err := w.rules.SignTx(env, w.payer(payer))
+			require.NoError(t, err)
+			require.NoError(t, p.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(tx))) }))
+			return tx.ID()
+		}
+		var parents []fastpay.ID
+		for i := range fastpay.MaxParents {
+			parents = append(parents, third(1+i, w.tx(0, 0, "").Sender()))
+		}
+		slices.SortFunc(parents, fastpay.ID.Cmp)
+		require.NotEmpty(t, p.complete(third(0, common.HexToAddress("0xb0b"), parents...)))
+		require.Empty(t, p.complete())
+	})
+}
+
 // A caller repeats its call once, when the lane has been read. That suffices even if the first attempt is just ending.
 func TestCallAfterTheLaneIsReadIsNotLost(t *testing.T) {
 	for delay := 5 * time.Millisecond; delay < 300*time.Millisecond; delay += 10 * time.Millisecond {
