@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -120,7 +121,8 @@ type VaultSuccessionSigner interface {
 // the network does not use it.
 type capabilities struct {
 	accounts  AccountsReader
-	policies  *tempo.Chain // checks many transfers at once; not used for a wrapper, which may override CanTransfer
+	policies  *tempo.Chain // checks many transfers at once
+	balances  replica.BalancesReader
 	sender    BatchSender
 	tokens    TokenFinder
 	transfers TransferReader
@@ -151,7 +153,9 @@ func resolve[T any](value any, missing *[]string, methods, effect string) T {
 // resolveCapabilities finds the capabilities of a configuration. It returns an error if a required one is missing.
 func resolveCapabilities(cfg *Config) (c capabilities, err error) {
 	c.accounts = resolve[AccountsReader](cfg.Chain, &c.slower, "Accounts", "lanes are read one by one")
-	c.policies, _ = cfg.Chain.(*tempo.Chain)
+	if chain, ok := cfg.Chain.(*tempo.Chain); ok { // a wrapper may override CanTransfer or BalanceAt, which these would bypass
+		c.policies, c.balances = chain, chain
+	}
 	c.sender = resolve[BatchSender](cfg.Chain, &c.slower, "SendAll", "transactions are sent one by one")
 	c.tokens = resolve[TokenFinder](cfg.Chain, &c.missing, "HasToken", "a missing fee token is not diagnosed")
 	c.transfers = resolve[TransferReader](cfg.Chain, &c.missing, "GasPaid, Income", "the hourly budget is not enforced")

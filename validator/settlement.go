@@ -62,7 +62,8 @@ func newSettler(v *Validator) (*settle.Settler, error) {
 	return settle.New(settle.Config{
 		Rules: cfg.Rules, Replica: v.replica, Now: cfg.Now,
 		Sponsor: s.Sponsor, FeeToken: s.FeeToken, InOrder: s.InOrder, BlockTime: s.BlockTime, PerPayer: s.PerPayer, Budget: s.Budget,
-		Chain: cfg.Chain, Vault: v.caps.vault, Sender: v.caps.sender, Tokens: v.caps.tokens, Transfers: v.caps.transfers, Blocks: v.caps.blocks,
+		Chain: cfg.Chain, Vault: v.caps.vault, Balances: v.caps.balances, Sender: v.caps.sender,
+		Tokens: v.caps.tokens, Transfers: v.caps.transfers, Blocks: v.caps.blocks,
 		Seat: func(committee common.Hash) (settle.Seat, bool) {
 			if own := v.engine.seats.of(committee); own != nil {
 				return settle.Seat{Committee: own.committee, Index: own.index}, true

@@ -16,9 +16,9 @@ var settlement = []mutant{
 	behavior("payer-limit", "4.7: no vote beyond the payer's hourly limit",
 		admission.skip("admit", "if !a.payers.allow(")),
 	behavior("voided-payments", "4.7: validators do not pay for payments that their payer has voided",
-		voided.always("checkVoided", "!mayLoseFees")),
+		voided.always("markVoided", "!mayLoseFees")),
 	behavior("unvoted-balance", "4.7: a validator checks the balance for a payment that it has not voted for",
-		voided.always("checkVoided", "!mayLackCredit")),
+		voided.always("markVoided", "!mayLackCredit")),
 
 	behavior("settle-without-vote", "4.7: validators also submit payments that they did not vote for",
 		file("validator/internal/settle/settler.go").replace("follow", "u == nil", "u == nil && i.Promised()")),

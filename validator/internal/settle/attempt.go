@@ -18,6 +18,7 @@ type attempt struct {
 	// payment. A predecessor in the same lane need not, because nonces keep the order.
 	wave   int
 	after  []*attempt // attempts that must succeed for this one to count
+	voided error      // see [direct.markVoided]
 	raw    []byte
 	start  time.Time
 	result string // empty until it is known

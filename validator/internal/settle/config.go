@@ -40,8 +40,9 @@ type Config struct {
 	}
 	// Vault is required for vault lanes.
 	Vault vaultChain
-	// Sender, Tokens, Transfers and Blocks are nil if the chain lacks their methods.
-	Sender interface {
+	// Balances, Sender, Tokens, Transfers and Blocks are nil if the chain lacks these capabilities.
+	Balances replica.BalancesReader
+	Sender   interface {
 		SendAll(ctx context.Context, raws [][]byte) ([]common.Hash, []error)
 	}
 	Tokens interface {

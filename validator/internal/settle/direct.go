@@ -176,10 +176,12 @@ func (d *direct) sendWaves(ctx context.Context, group []*attempt, at fastpay.Blo
 			case h.blocked():
 			case h.wave > wave:
 				rest = append(rest, h)
-			case d.sign(ctx, h, at):
+			default:
 				now = append(now, h)
 			}
 		}
+		d.markVoided(ctx, now)
+		now = d.signAll(ctx, now, at)
 		d.send(ctx, now)
 		if ctx.Err() != nil {
 			return accepted
@@ -225,14 +227,22 @@ func (h *attempt) blocked() bool {
 	return false
 }
 
-// sign adds the sponsor's signature to a payment, or records why it cannot.
-func (d *direct) sign(ctx context.Context, h *attempt, at fastpay.Block) bool {
-	h.start = d.cfg.Now()
-	h.result, h.err = d.prepare(ctx, h, at)
-	if h.err != nil && ctx.Err() == nil {
-		d.record(h)
+// signAll adds the sponsor's signature to the payments of a wave, or records why it cannot. It returns the signed ones in
+// the memory of wave.
+func (d *direct) signAll(ctx context.Context, wave []*attempt, at fastpay.Block) []*attempt {
+	signed := wave[:0]
+	for _, h := range wave {
+		if h.blocked() {
+			continue
+		}
+		h.start = d.cfg.Now()
+		if h.result, h.err = d.prepare(ctx, h, at); h.err == nil {
+			signed = append(signed, h)
+		} else if ctx.Err() == nil {
+			d.record(h)
+		}
 	}
-	return h.err == nil
+	return signed
 }
 
 func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (result string, err error) {
@@ -241,9 +251,9 @@ func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (res
 	if !seated {
 		return "error", fmt.Errorf("payment %s belongs to a committee that does not include this validator", tx.ID())
 	}
-	if err := d.checkVoided(ctx, h, seat.Committee); err != nil {
+	if h.voided != nil {
 		d.backOff(h.payment, h)
-		return "skipped", err
+		return "skipped", h.voided
 	}
 	chainTx := tx.Transaction(seat.Committee)
 	if err = d.sponsor.sign(ctx, chainTx, tx.Sender(), at); err != nil {

@@ -26,31 +26,88 @@ type outflow struct {
 	available *uint256.Int // the balance, plus submitted credits if it is short; nil until it is read
 }
 
-// checkVoided returns errVoided if a payment would revert for lack of money. It reads the payer's balance in two cases:
+// coverCheck is a payment whose payer's balance must cover it.
+type coverCheck struct {
+	attempt *attempt
+	outflow *outflow
+	debits  uint256.Int // of the outflow, up to this payment
+}
+
+// markVoided marks the attempts of a wave that would revert for lack of money. It reads a payer's balance in two cases:
 //
 //   - The network has fees. If the payer has moved the money away, each revert costs the sponsor gas and pays no fee.
 //   - This validator has not voted for the payment. It may then have missed a credit that an executed predecessor cites.
-func (d *direct) checkVoided(ctx context.Context, h *attempt, c *fastpay.Committee) error {
-	tx := h.payment.tx
-	o := d.addOutflow(tx)
-	mayLoseFees := !c.Fees().IsZero() && (o.count > maxUnchecked || h.payment.failure != nil)
-	mayLackCredit := !h.promised && tx.Seq() > 0
-	if !mayLoseFees && !mayLackCredit {
+func (d *direct) markVoided(ctx context.Context, wave []*attempt) {
+	var checks []coverCheck
+	for _, h := range wave {
+		tx := h.payment.tx
+		o := d.addOutflow(tx)
+		c, _ := d.cfg.Rules.Committee(tx.CommitteeID()) // the Board holds no payments of unknown committees
+		mayLoseFees := !c.Fees().IsZero() && (o.count > maxUnchecked || h.payment.failure != nil)
+		mayLackCredit := !h.promised && tx.Seq() > 0
+		if !mayLoseFees && !mayLackCredit {
+			continue
+		}
+		checks = append(checks, coverCheck{h, o, o.debits})
+	}
+	for _, asset := range d.cfg.Rules.Assets() {
+		d.readPayers(ctx, asset.Address, checks)
+	}
+	for i := range checks {
+		checks[i].attempt.voided = d.shortfall(&checks[i])
+	}
+}
+
+// readPayers reads the balances in one asset that the checks require and that are not known yet.
+func (d *direct) readPayers(ctx context.Context, asset common.Address, checks []coverCheck) {
+	unread := make(map[common.Address]*outflow)
+	var owners []common.Address
+	for _, c := range checks {
+		if lane := c.attempt.payment.tx.Lane(); lane.Asset == asset && c.outflow.available == nil && unread[lane.Sender] == nil {
+			unread[lane.Sender], owners = c.outflow, append(owners, lane.Sender)
+		}
+	}
+	if len(owners) == 0 {
+		return
+	}
+	balances, err := d.balances(ctx, asset, owners)
+	for i, balance := range balances {
+		o := unread[owners[i]]
+		o.balance, o.available = balance, balance.Clone()
+		d.cfg.CountRead("payer", nil)
+	}
+	if err != nil {
+		d.cfg.CountRead("payer", err)
+		logger.Debugw("reading payers' balances failed, sending their payments anyway", "payers", len(owners)-len(balances), "error", err)
+	}
+}
+
+// balances reads balances at the newest block. With an error it returns those that precede the failure.
+func (d *direct) balances(ctx context.Context, asset common.Address, owners []common.Address) (read []uint256.Int, _ error) {
+	if d.cfg.Balances != nil {
+		return d.cfg.Balances.BalancesAt(ctx, d.head.Number, d.head.Hash, asset, owners)
+	}
+	for _, owner := range owners {
+		balance, err := d.cfg.Chain.BalanceAt(ctx, d.head.Number, d.head.Hash, asset, owner)
+		if err != nil {
+			return read, err
+		}
+		read = append(read, balance)
+	}
+	return read, nil
+}
+
+// shortfall returns errVoided if the payer's balance does not cover a payment. A balance that could not be read counts as
+// sufficient, because an expiry costs more than a revert.
+func (d *direct) shortfall(c *coverCheck) error {
+	o, lane := c.outflow, c.attempt.payment.tx.Lane()
+	if o.available == nil {
 		return nil
 	}
-	lane := tx.Lane()
-	if o.available == nil {
-		balance, err := d.cfg.Chain.BalanceAt(ctx, d.head.Number, d.head.Hash, lane.Asset, lane.Sender)
-		if d.cfg.CountRead("payer", err); err != nil {
-			logger.Debugw("reading the payer's balance failed, sending the payment anyway", "tx", tx.ID(), "error", err) // an expiry costs more than a revert
-			return nil
-		}
-		o.balance, o.available = balance, balance.Clone()
-	}
-	if o.available.Lt(&o.debits) {
+	if o.available.Lt(&c.debits) {
 		o.available.Add(&o.balance, d.credits(lane.Asset, lane.Sender))
 	}
-	if o.available.Lt(&o.debits) {
+	if o.available.Lt(&c.debits) {
 		return fmt.Errorf("%w: %s units are available at block %d", errVoided, o.available.Dec(), d.head.Number)
 	}
 	return nil

@@ -1,8 +1,12 @@
 package settle
 
 import (
+	"context"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
 
@@ -29,4 +33,39 @@ func TestSubmittedCreditCountsOnlyIfItExecutesFirst(t *testing.T) {
 	require.EqualValues(t, 5, d.credits(asset, credit.Recipient()).Uint64())
 	d.cfg.InOrder = false
 	require.Zero(t, d.credits(asset, credit.Recipient()).Uint64())
+}
+
+// payerBalances returns the listed balances, and none for other accounts. It records the size of each request.
+type payerBalances struct {
+	units    map[common.Address]uint64
+	requests []int
+}
+
+func (p *payerBalances) BalancesAt(_ context.Context, _ uint64, _ common.Hash, _ common.Address, owners []common.Address) ([]uint256.Int, error) {
+	p.requests = append(p.requests, len(owners))
+	balances := make([]uint256.Int, len(owners))
+	for i, owner := range owners {
+		balances[i].SetUint64(p.units[owner])
+	}
+	return balances, nil
+}
+
+// Each lane has three payments of 5 units, for which the validator has not voted. Slot 0 is never checked.
+func TestPayersAreCheckedInOneRequest(t *testing.T) {
+	s := newSettling(t)
+	node := &payerBalances{units: make(map[common.Address]uint64)}
+	s.cfg.Balances = node
+	var lanes [][]*fastpay.Tx
+	for payer, units := range []uint64{15, 9, 14} {
+		lanes = append(lanes, s.lane(payer, 3))
+		node.units[lanes[payer][0].Sender()] = units
+		s.certify(lanes[payer]...)
+	}
+	s.settle(t.Context(), s.follow())
+	require.Equal(t, []int{3}, node.requests)
+	for payer, covered := range []int{3, 1, 2} {
+		for slot, tx := range lanes[payer] {
+			require.Equal(t, slot < covered, s.stage(tx) == fastpay.StageQueuedOnchain, "payer %d, slot %d", payer, slot)
+		}
+	}
 }
