@@ -78,7 +78,7 @@ func (n accountNetwork) newFeePayer(fees *feeLedger) (payer feePayer, unavailabl
 	if n.c.cfg.SelfSettlement.Network.Chain.Lane == netfile.SubBlockLane {
 		return nil, errors.New("only a validator's node accepts payments of sub-block lanes"), nil
 	}
-	return &directPayer{c: n.c, fees: fees}, nil, nil
+	return &directPayer{c: n.c, fees: fees, sent: make(map[fastpay.ID]uint64)}, nil, nil
 }
 
 func (n accountNetwork) reserved(owner, asset common.Address) uint256.Int {

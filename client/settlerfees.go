@@ -104,15 +104,15 @@ func (l *feeLedger) remaining() uint256.Int {
 	return saturatingSub(l.c.cfg.SelfSettlement.MaxFeePerHour, l.total)
 }
 
-// add durably records a maximum fee, if the cap allows it.
-func (l *feeLedger) add(key common.Hash, r feeRecord) error {
+// add records a maximum fee, if the cap allows it.
+func (l *feeLedger) add(key common.Hash, r feeRecord, sync bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if remaining := l.remaining(); r.Amount.Gt(&remaining) {
 		return &vault.BudgetError{Fee: r.Amount, Remaining: remaining}
 	}
 	r.Micros = uint64(l.c.cfg.Now().UnixMicro())
-	return l.put(key, r, true)
+	return l.put(key, r, sync)
 }
 
 // commit replaces a maximum fee by the fee that was paid.
@@ -126,12 +126,21 @@ func (l *feeLedger) commit(key common.Hash, paid uint256.Int) error {
 // Reserve implements [vault.Budget].
 func (l *feeLedger) Reserve(fee uint256.Int) (func(paid uint256.Int) error, error) {
 	key := common.BytesToHash([]byte(rand.Text()))
-	return func(paid uint256.Int) error { return l.commit(key, paid) }, l.add(key, feeRecord{Amount: fee})
+	return func(paid uint256.Int) error { return l.commit(key, paid) }, l.add(key, feeRecord{Amount: fee}, true)
 }
 
-// hold records the maximum fee of a payment's transaction, and keeps new payments from promising it.
+// hold records the maximum fee of a payment's transaction, and keeps new payments from promising it. Call
+// [feeLedger.sync] before the transaction is sent.
 func (l *feeLedger) hold(tx *fastpay.Tx, hash common.Hash, fee uint256.Int) error {
-	return l.add(common.Hash(tx.ID()), feeRecord{Amount: fee, Held: true, TxHash: hash, Expiry: tx.Envelope().ValidBefore})
+	return l.add(common.Hash(tx.ID()), feeRecord{Amount: fee, Held: true, TxHash: hash, Expiry: tx.Envelope().ValidBefore}, false)
+}
+
+// sync makes all holds durable.
+func (l *feeLedger) sync() error {
+	if err := l.c.cfg.Store.Put(nil, true); err != nil {
+		return fmt.Errorf("storing the fees of self-settlement: %w", err)
+	}
+	return nil
 }
 
 func (l *feeLedger) holds(id fastpay.ID) bool {
@@ -179,11 +188,13 @@ func (l *feeLedger) update(ctx context.Context) error {
 	}
 	at := turn.Block()
 	turn.Release()
-	for key, r := range held {
-		if paid, finished := l.outcome(ctx, fastpay.ID(key), r, at); finished {
-			if err := l.commit(key, paid); err != nil {
-				return err
-			}
+	ended := l.ended(held, at)
+	for i, paid := range l.paid(ctx, ended) {
+		if err := l.commit(ended[i].key, paid); err != nil {
+			return err
+		}
+		if ended[i].settled {
+			l.c.metrics.selfSettled.Inc()
 		}
 	}
 	return nil
@@ -206,32 +217,48 @@ func (l *feeLedger) expire() (map[common.Hash]feeRecord, error) {
 	return held, nil
 }
 
-// outcome returns the fee that a held transaction has cost up to a final block, and whether it can cost no more. A fee that
-// cannot be read counts at its maximum.
-func (l *feeLedger) outcome(ctx context.Context, id fastpay.ID, r feeRecord, at fastpay.Block) (paid uint256.Int, finished bool) {
-	var ours, settled bool
+// endedHold is a held transaction that can no longer be charged.
+type endedHold struct {
+	feeRecord
+	key      common.Hash
+	included bool // it used the payment's slot
+	settled  bool // it executed the payment
+}
+
+// ended returns the holds whose payments have used their slots or expired by a final block.
+func (l *feeLedger) ended(held map[common.Hash]feeRecord, at fastpay.Block) (ended []endedHold) {
 	l.c.replica.Read(func(b *fastpay.Board) {
-		o, used := b.Outcome(id)
-		finished = used && o.BlockNumber <= at.Number || at.Time >= r.Expiry
-		ours, settled = used && o.TxHash == r.TxHash, b.Stage(id).Executed()
+		for key, r := range held {
+			o, used := b.Outcome(fastpay.ID(key))
+			if used && o.BlockNumber <= at.Number || at.Time >= r.Expiry {
+				included := used && o.TxHash == r.TxHash
+				ended = append(ended, endedHold{r, key, included, included && b.Stage(fastpay.ID(key)).Executed()})
+			}
+		}
 	})
-	if !finished {
-		return paid, false
-	}
-	if ours && settled {
-		l.c.metrics.selfSettled.Inc()
+	return ended
+}
+
+// paid returns the fee of each transaction. A fee that cannot be read counts at its maximum.
+func (l *feeLedger) paid(ctx context.Context, ended []endedHold) []uint256.Int {
+	paid, hashes := make([]uint256.Int, len(ended)), make([]common.Hash, len(ended))
+	for i, h := range ended {
+		paid[i], hashes[i] = h.Amount, h.TxHash
 	}
 	chain := l.c.cfg.SelfSettlement.Chain
 	if chain == nil {
-		return r.Amount, true
+		return paid
 	}
-	paid, err := chain.FeePaid(ctx, r.TxHash)
-	switch {
-	case errors.Is(err, tempo.ErrUnavailable) && !ours: // no block includes the transaction
-		return uint256.Int{}, true
-	case err != nil:
-		logger.Debugw("reading a fee failed, it is counted at its maximum", "tx", id, "error", err)
-		return r.Amount, true
+	fees, errs := chain.FeesPaid(ctx, hashes)
+	for i, err := range errs {
+		switch {
+		case err == nil:
+			paid[i] = fees[i]
+		case errors.Is(err, tempo.ErrUnavailable) && !ended[i].included:
+			paid[i].Clear()
+		default:
+			logger.Debugw("reading a fee failed, it is counted at its maximum", "tx", fastpay.ID(ended[i].key), "error", err)
+		}
 	}
-	return paid, true
+	return paid
 }

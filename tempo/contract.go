@@ -132,17 +132,32 @@ func (c *Chain) TransactBefore(ctx context.Context, by Payer, expiry, gas uint64
 // FeePaid returns the fee of an executed transaction, in units of its fee token. The error wraps [ErrUnavailable] if the
 // node has no receipt for it.
 func (c *Chain) FeePaid(ctx context.Context, tx common.Hash) (uint256.Int, error) {
-	var r struct {
+	fees, errs := c.FeesPaid(ctx, []common.Hash{tx})
+	return fees[0], errs[0]
+}
+
+// FeesPaid is like [Chain.FeePaid] for many transactions, in as few requests as the node allows. It returns a fee and an
+// error for each.
+func (c *Chain) FeesPaid(ctx context.Context, txs []common.Hash) ([]uint256.Int, []error) {
+	receipts := make([]struct {
 		Gas   *hexutil.Uint64 `json:"gasUsed"`
 		Price *hexutil.U256   `json:"effectiveGasPrice"`
+	}, len(txs))
+	queries := make([]query, len(txs))
+	for i, tx := range txs {
+		queries[i] = receiptQuery(tx, &receipts[i])
 	}
-	if err := c.call(ctx, receiptQuery(tx, &r)); err != nil {
-		return uint256.Int{}, err
+	fees, errs := make([]uint256.Int, len(txs)), c.batchEach(ctx, queries)
+	for i, r := range receipts {
+		switch {
+		case errs[i] != nil:
+		case r.Gas == nil || r.Price == nil:
+			errs[i] = fmt.Errorf("transaction %s has no receipt: %w", txs[i], ErrUnavailable)
+		default:
+			fees[i] = *Fee(uint64(*r.Gas), (*uint256.Int)(r.Price))
+		}
 	}
-	if r.Gas == nil || r.Price == nil {
-		return uint256.Int{}, fmt.Errorf("transaction %s has no receipt: %w", tx, ErrUnavailable)
-	}
-	return *Fee(uint64(*r.Gas), (*uint256.Int)(r.Price)), nil
+	return fees, errs
 }
 
 // Transferred returns the amount of a token that an executed transaction moved from one account to another.

@@ -14,7 +14,13 @@ import (
 // It ignores [Config.Reserved].
 func (t *Turn) Unpromised(ctx context.Context, owner, asset common.Address) (free uint256.Int, err error) {
 	lane := fastpay.Lane{ChainID: t.committee.ChainID(), Asset: asset, Sender: owner}
-	if _, err := t.Funds(ctx, owner, asset); err != nil { // reads the account into the snapshot
+	err = t.withState(ctx, func(*fastpay.Ledger) error {
+		if _, read := t.planner.snap.Account(lane.ID()); !read {
+			return &fastpay.NeedError{Lanes: []fastpay.Lane{lane}}
+		}
+		return nil
+	})
+	if err != nil {
 		return free, err
 	}
 	if lowest, _ := t.project(lane, nil); lowest.Sign() > 0 {
