@@ -90,6 +90,12 @@ func (s *Snapshot) SetPolicy(t Transfer, refusal error) {
 	s.filled++
 }
 
+// HasPolicy reports whether a transfer's policy has been filled in.
+func (s *Snapshot) HasPolicy(t Transfer) bool {
+	_, ok := s.policies[t]
+	return ok
+}
+
 // Merge adds the state in a snapshot of the same block. It ignores a snapshot of any other block.
 func (s *Snapshot) Merge(other *Snapshot) {
 	if other.block != s.block {

@@ -111,6 +111,7 @@ func (r *Relay) next(ctx context.Context, from common.Address, o planner.Order) 
 }
 
 func (r *Relay) plan(ctx context.Context, from common.Address, o planner.Order) (env fastpay.Envelope, funds fastpay.Funds, err error) {
+	defer r.planner.Expect(from, o)()
 	err = r.planner.Bridge(ctx, func() error {
 		turn, err := r.planner.Take(ctx)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 // Balance returns an account's money in an asset at the pinned block, inside and outside a vault. Every view of a balance
 // is based on it.
 func (p *Planner) Balance(ctx context.Context, owner, asset common.Address) (Funds, error) {
+	defer p.Expect(owner, Order{Asset: asset})()
 	turn, err := p.Take(ctx)
 	if err != nil {
 		return Funds{}, err

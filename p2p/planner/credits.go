@@ -15,6 +15,7 @@ const maxCredits = 64
 // CompleteCredits fetches the missing dependencies of the largest certified payments to an account. A peer that does not
 // receive all payments needs them before the account can spend that money.
 func (p *Planner) CompleteCredits(ctx context.Context, network replica.Network, owner, asset common.Address) error {
+	defer p.Expect(owner, Order{Asset: asset})()
 	lane := fastpay.Lane{ChainID: p.cfg.Rules.ChainID(), Asset: asset, Sender: owner}
 	// The list is made once, so that payments that keep arriving do not prolong the call.
 	var credits []fastpay.ID

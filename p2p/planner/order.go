@@ -77,7 +77,7 @@ type find func(l *fastpay.Ledger, lane fastpay.Lane, snap *fastpay.Snapshot, amo
 
 func (t *Turn) plan(ctx context.Context, from common.Address, o Order, find find) (fastpay.Envelope, fastpay.Funds, error) {
 	rules := t.planner.cfg.Rules
-	if !slices.ContainsFunc(rules.Assets(), func(a fastpay.Asset) bool { return a.Address == o.Asset }) {
+	if !t.planner.lists(o.Asset) {
 		return fastpay.Envelope{}, fastpay.Funds{}, fmt.Errorf("%w: asset %s is not listed in the network file", fastpay.NotPaymentTx, o.Asset)
 	}
 	lane := fastpay.Lane{ChainID: rules.ChainID(), Asset: o.Asset, Sender: from}

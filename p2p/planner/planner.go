@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,10 +33,11 @@ type Config struct {
 
 // Planner tracks one peer's view of the funds that accounts may spend. Its methods are safe for concurrent use.
 type Planner struct {
-	cfg     Config
-	exits   ExitReader
-	state   StateReader
-	outside outsideBalances
+	cfg      Config
+	exits    ExitReader
+	state    StateReader
+	outside  outsideBalances
+	expected expectations
 
 	mu       sync.Mutex     // guards next and height
 	height   uint64         // of the newest pinned block
@@ -74,6 +76,11 @@ func New(cfg Config) *Planner {
 
 // ledger returns a committee's ledger. Use it only under the replica's lock.
 func (p *Planner) ledger(c *fastpay.Committee) *fastpay.Ledger { return fastpay.NewLedger(p.board, c) }
+
+// lists reports whether the network lists an asset.
+func (p *Planner) lists(asset common.Address) bool {
+	return slices.ContainsFunc(p.cfg.Rules.Assets(), func(a fastpay.Asset) bool { return a.Address == asset })
+}
 
 // Record restores the promises of an earlier run. An error comes from the replica's store.
 func (p *Planner) Record(promises []*fastpay.Promise) error {

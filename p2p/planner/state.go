@@ -87,8 +87,20 @@ func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error
 	}
 }
 
-// fill reads the missing state at the pinned block into the snapshot.
+// fill reads the missing state, and that of expected orders, into the snapshot.
 func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
+	all, orders := t.readAhead(need)
+	err := t.read(ctx, all)
+	if err != nil && len(orders) > 0 && ctx.Err() == nil {
+		// The unreadable state of one caller must not fail the others, or slow down each of their reads.
+		t.planner.expected.remove(orders...)
+		return t.read(ctx, need)
+	}
+	return err
+}
+
+// read reads state at the pinned block into the snapshot.
+func (t *Turn) read(ctx context.Context, need *fastpay.NeedError) error {
 	p := t.planner
 	at := p.snap.Block()
 	accounts, err := p.state.Accounts(ctx, at, t.committee, need.Lanes)
