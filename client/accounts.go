@@ -38,7 +38,7 @@ func (a *accounts) unknown(keys []*ecdsa.PrivateKey) (map[common.Address]*accoun
 	for _, key := range keys {
 		address := crypto.PubkeyToAddress(key.PublicKey)
 		if a.signers[address] == nil && signers[address] == nil {
-			signers[address] = &accountSigner{key, make(chan struct{}, 1)}
+			signers[address] = &accountSigner{key: key, lock: make(chan struct{}, 1)}
 			list = append(list, address)
 		}
 	}

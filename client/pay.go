@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/client/internal/window"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p/planner"
@@ -42,8 +43,9 @@ var ErrUnknownAccount = walletapi.ErrUnknownAccount
 // payment, also after a restart. Use [Client.Wait] for the outcome. Pay can be called concurrently. Each payment of an
 // account and asset depends on the previous one.
 //
-// If several accounts together pay faster than the validators certify, Pay waits for earlier payments before it signs. It stops
-// doing so once the validators have certified nothing for three seconds.
+// If the wallet pays faster than the validators certify, Pay waits for earlier payments. It stops doing so once the validators
+// have certified nothing for three seconds. It then returns [fastpay.NonceSeqTooHigh] if [fastpay.MaxDepth] payments of the
+// account and asset have no QC.
 //
 // The first payment of a run waits until a quorum of validators has reported what the accounts have signed so far,
 // because the store may be an outdated copy, and follows those that are still pending. [ErrRival] means that another
@@ -107,11 +109,13 @@ func (c *Client) pay(ctx context.Context, o Order, key *common.Hash) (_ fastpay.
 // accountSigner signs the payments of one account, one at a time, because a lane must have a single writer.
 type accountSigner struct {
 	key  *ecdsa.PrivateKey
-	lock chan struct{} // a mutex that a context can interrupt
+	lock chan struct{}   // a mutex that a context can interrupt
+	full window.FullLane // guarded by lock
 }
 
 // sign plans, signs and records a payment.
 func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *common.Hash) (signed *fastpay.Tx, _ error) {
+	defer c.planner.Expect(o.From, o)()
 	select {
 	case w.lock <- struct{}{}:
 	case <-ctx.Done():
@@ -149,9 +153,10 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 			return nil, err
 		}
 		again, err := c.record(ctx, tx, at, key)
-		if !again {
-			return tx, err
+		if again || errors.Is(err, fastpay.NonceSeqTooHigh) && w.full.Pause(ctx, tx.Envelope().Prev) {
+			continue
 		}
+		return tx, err
 	}
 }
 

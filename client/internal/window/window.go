@@ -18,7 +18,7 @@ import (
 const (
 	// The window holds minSize payments, and as many more as were certified within the last targetDelay. It therefore
 	// grows for as long as a QC takes less than targetDelay, and shrinks when it takes longer. A single lane reaches
-	// its own limit first, and its next payment is refused without a wait.
+	// its own limit first: see [FullLane].
 	minSize     = fastpay.MaxDepth + 1
 	targetDelay = 400 * time.Millisecond
 	// maxFlight is how long a payment without a response keeps its place.

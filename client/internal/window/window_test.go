@@ -190,3 +190,22 @@ func TestStuckPaymentsDoNotOpenTheWindow(t *testing.T) {
 		require.Equal(t, minSize+1, w.room())
 	})
 }
+
+func TestFullLaneWaitsWhileItAdvances(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lane FullLane
+		waited := func(ctx context.Context, newest fastpay.ID) time.Duration {
+			began := time.Now()
+			for lane.Pause(ctx, newest) {
+				require.LessOrEqual(t, time.Since(began), 2*maxFlight)
+			}
+			return time.Since(began)
+		}
+		require.Equal(t, maxFlight, waited(t.Context(), fastpay.ID{1}))
+		require.Zero(t, waited(t.Context(), fastpay.ID{1}), "the outage is known")
+		require.Equal(t, maxFlight, waited(t.Context(), fastpay.ID{2}), "the lane has advanced")
+		soon, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		require.Equal(t, time.Second, waited(soon, fastpay.ID{3}))
+	})
+}
