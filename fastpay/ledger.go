@@ -356,6 +356,17 @@ func hasMargin(expiry uint64, snap *Snapshot, now uint64, rules *Rules, c *Commi
 	return expiry > t && expiry-t >= rules.LeastLeft(c, expiry)/2
 }
 
+// Needs returns the state that the snapshot lacks and that [Ledger.Decide] will need for a valid payment, or nil. It applies no
+// rule, so the state can be read before the payment's predecessors are decided.
+func (l *Ledger) Needs(tx *Tx, snap *Snapshot) *NeedError {
+	e := newEvaluation(l.board, l.committee, snap)
+	if payee, ok := errors.AsType[*NeedError](l.checkFee(tx, snap)); ok {
+		e.need(payee.Lanes[0].ID(), payee.Lanes[0])
+	}
+	need, _ := errors.AsType[*NeedError](e.collectNeeds(tx))
+	return need
+}
+
 // collectNeeds reports at once all state that the decision is sure to need and the snapshot lacks: the payment's lane,
 // the lanes of its known parents, and the transfer policies. More distant dependencies appear after those are read.
 func (e *evaluation) collectNeeds(tx *Tx) error {

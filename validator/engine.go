@@ -224,7 +224,7 @@ func (e *engine) decideOne(b *fastpay.Board, req request) bool {
 	var need *fastpay.NeedError
 	switch {
 	case errors.As(err, &need):
-		e.park(req, seat.committee, e.keysOf(need))
+		e.park(req, seat.committee, append(e.keysOf(need), e.keysAhead(b, seat, req.tx)...))
 		return false
 	case err != nil:
 		reject, penniless := fastpay.RejectOf(err), b.Penniless(req.tx, e.snap)

@@ -108,3 +108,35 @@ func TestStoredVoteDoesNotRaiseTheNonce(t *testing.T) {
 		require.False(t, complete)
 	}))
 }
+
+// The first payment of a lane arrives last, and each payment has another payee.
+func TestSuccessorsAreReadAheadOnlyForAFundedPayer(t *testing.T) {
+	const successors = 5
+	for _, broke := range []bool{false, true} {
+		w := newFixture(t)
+		e := w.openEngine(w.validator(w.store(vfs.NewMem())))
+		w.chain.broke = broke
+		lane := []*fastpay.Tx{w.tx(0, 0, "")}
+		for i := range successors {
+			env := lane[i].Envelope()
+			env.Seq, env.Prev, env.Recipient = env.Seq+1, lane[i].ID(), common.Address{1, byte(i)}
+			tx, err := w.rules.SignTx(env, w.key("payer", 0))
+			require.NoError(t, err)
+			lane = append(lane, tx)
+			e.pool.add(tx)
+		}
+		require.Equal(t, lane[1:], e.pool.successors(lane[0]))
+		keys := func() (keys []readKey) {
+			e.replica.Read(func(b *fastpay.Board) { keys = e.keysAhead(b, e.seats.of(w.committee.ID()), lane[0]) })
+			return keys
+		}
+		require.Empty(t, keys(), "the payer's balance is unknown")
+		e.decide([]request{{tx: lane[0], received: time.Now()}})
+		e.takeReads(e.read(t.Context(), <-e.reads)[:1])
+		if broke {
+			require.Empty(t, keys())
+		} else {
+			require.Len(t, keys(), successors)
+		}
+	}
+}

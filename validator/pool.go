@@ -127,6 +127,19 @@ func (p *pool) waitingFor(tx *fastpay.Tx) []*fastpay.Tx {
 	return append(out, above...)
 }
 
+// successors returns a chain of pooled payments that starts after tx, in which each names the one before it.
+func (p *pool) successors(tx *fastpay.Tx) (chain []*fastpay.Tx) {
+	byPrev := make(map[fastpay.ID]*fastpay.Tx, len(p.byLane[tx.LaneID()]))
+	for id := range p.byLane[tx.LaneID()] {
+		waiting := p.items[id].Value.(*fastpay.Tx)
+		byPrev[waiting.Envelope().Prev] = waiting
+	}
+	for next := byPrev[tx.ID()]; next != nil; next = byPrev[next.ID()] {
+		chain = append(chain, next)
+	}
+	return chain
+}
+
 func (p *pool) len() int { return len(p.items) }
 
 func link(index map[common.Hash]map[fastpay.ID]struct{}, key common.Hash, id fastpay.ID) {

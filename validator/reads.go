@@ -52,6 +52,20 @@ func (e *engine) keysOf(need *fastpay.NeedError) (keys []readKey) {
 	return keys
 }
 
+// keysAhead returns the reads that the pooled successors of a payment will need. Without them, a lane that pays new payees
+// would get one vote per request to the node. It returns none for a payer that may have no money, or if reads are queueing.
+func (e *engine) keysAhead(b *fastpay.Board, seat *seatState, tx *fastpay.Tx) (keys []readKey) {
+	if _, read := e.snap.Account(tx.LaneID()); !read || len(e.reads) > cap(e.reads)/retryShare || b.Penniless(tx, e.snap) {
+		return nil
+	}
+	for _, next := range e.pool.successors(tx) {
+		if need := seat.ledger.Needs(next, e.snap); need != nil {
+			keys = append(keys, e.keysOf(need)...)
+		}
+	}
+	return keys
+}
+
 // park holds a request until the chain state for its decision has been read.
 func (e *engine) park(req request, c *fastpay.Committee, keys []readKey) {
 	if e.full() || req.isRetry() && len(e.reads) > cap(e.reads)/retryShare {
