@@ -70,31 +70,24 @@ func (d *direct) readPayers(ctx context.Context, asset common.Address, checks []
 	if len(owners) == 0 {
 		return
 	}
-	balances, err := d.balances(ctx, asset, owners)
-	for i, balance := range balances {
-		o := unread[owners[i]]
-		o.balance, o.available = balance, balance.Clone()
-		d.cfg.CountRead("payer", nil)
-	}
-	if err != nil {
-		d.cfg.CountRead("payer", err)
-		logger.Debugw("reading payers' balances failed, sending their payments anyway", "payers", len(owners)-len(balances), "error", err)
-	}
-}
-
-// balances reads balances at the newest block. With an error it returns those that precede the failure.
-func (d *direct) balances(ctx context.Context, asset common.Address, owners []common.Address) (read []uint256.Int, _ error) {
+	batch, batchErr := []uint256.Int(nil), errors.ErrUnsupported
 	if d.cfg.Balances != nil {
-		return d.cfg.Balances.BalancesAt(ctx, d.head.Number, d.head.Hash, asset, owners)
+		batch, batchErr = d.cfg.Balances.BalancesAt(ctx, d.head.Number, d.head.Hash, asset, owners)
 	}
-	for _, owner := range owners {
-		balance, err := d.cfg.Chain.BalanceAt(ctx, d.head.Number, d.head.Hash, asset, owner)
-		if err != nil {
-			return read, err
+	for i, owner := range owners {
+		var err error
+		o := unread[owner]
+		if batchErr == nil {
+			o.balance = batch[i]
+		} else { // one unreadable balance must not exempt the other payers from the check
+			o.balance, err = d.cfg.Chain.BalanceAt(ctx, d.head.Number, d.head.Hash, asset, owner)
 		}
-		read = append(read, balance)
+		if d.cfg.CountRead("payer", err); err != nil {
+			logger.Debugw("reading a payer's balance failed, sending its payments anyway", "payer", owner, "error", err)
+			continue
+		}
+		o.available = o.balance.Clone()
 	}
-	return read, nil
 }
 
 // shortfall returns errVoided if the payer's balance does not cover a payment. A balance that could not be read counts as

@@ -2,6 +2,7 @@ package settle
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -39,10 +40,14 @@ func TestSubmittedCreditCountsOnlyIfItExecutesFirst(t *testing.T) {
 type payerBalances struct {
 	units    map[common.Address]uint64
 	requests []int
+	err      error
 }
 
 func (p *payerBalances) BalancesAt(_ context.Context, _ uint64, _ common.Hash, _ common.Address, owners []common.Address) ([]uint256.Int, error) {
 	p.requests = append(p.requests, len(owners))
+	if p.err != nil {
+		return nil, p.err
+	}
 	balances := make([]uint256.Int, len(owners))
 	for i, owner := range owners {
 		balances[i].SetUint64(p.units[owner])
@@ -67,5 +72,23 @@ func TestPayersAreCheckedInOneRequest(t *testing.T) {
 		for slot, tx := range lanes[payer] {
 			require.Equal(t, slot < covered, s.stage(tx) == fastpay.StageQueuedOnchain, "payer %d, slot %d", payer, slot)
 		}
+	}
+}
+
+// The shared request fails. Separate requests show that each payer has less than the 10 units of its two payments.
+func TestPayersAreCheckedAfterAFailedRequest(t *testing.T) {
+	s := newSettling(t)
+	s.cfg.Balances = &payerBalances{err: errors.New("one balance cannot be read")}
+	s.node.fees = 9
+	var wave []*attempt
+	for payer := range 2 {
+		lane := s.lane(payer, 2)
+		s.certify(lane...)
+		s.follow()
+		wave = append(wave, &attempt{payment: s.open[lane[1].ID()]})
+	}
+	newDirect(s.Settler).markVoided(t.Context(), wave)
+	for _, h := range wave {
+		require.ErrorIs(t, h.voided, errVoided)
 	}
 }
