@@ -15,6 +15,8 @@ type batch struct {
 	book   *Book
 	write  changes
 	queued []batchMessage
+	// updated lists the orders whose stage was set.
+	updated []fastpay.ID
 	// paid holds the totals of the requests that this batch changes.
 	paid map[paidFor]uint256.Int
 	// needsSave is set if a payment was accepted that the payee may have to settle alone.
@@ -37,9 +39,6 @@ type batchMessage struct {
 // commit syncs the changes and then queues their messages.
 func (t *batch) commit() error {
 	b := t.book
-	if len(t.write) == 0 {
-		return nil
-	}
 	for key, sum := range t.paid {
 		t.write.set(paidKey(key.note, key.asset), sum.Bytes())
 	}
@@ -48,7 +47,7 @@ func (t *batch) commit() error {
 			return err
 		}
 	}
-	if err := b.cfg.Store.Put(t.write, true); err != nil {
+	if err := b.write(t.write, true, t.updated...); err != nil || len(t.write) == 0 {
 		return err
 	}
 	b.events.publish()
@@ -170,6 +169,7 @@ func (w *waiting) proofTimedOut(f paymentState, now time.Time) bool {
 func (t *batch) updateOrder(o *openOrder, f paymentState) error {
 	b, stage := t.book, f.payment.Stage
 	o.Stage, o.Payee = stage, f.payee // older versions did not store the payee
+	t.updated = append(t.updated, f.id)
 	o.Over = stage == fastpay.StageFinalized || stage.Terminal() && f.final
 	var err error
 	switch {

@@ -99,6 +99,7 @@ type Book struct {
 	fetcher   Fetcher
 	saver     Saver
 	outbox    *outbox
+	readers   readerState
 	rescan    wake.Signal // a scan is due although the Board has not changed
 
 	lastCommittee atomic.Pointer[fastpay.Committee] // caches [Book.committee]
@@ -167,6 +168,7 @@ func Open(cfg Config) (*Book, error) {
 		cfg: cfg, metrics: newMetrics(cfg.Registerer), rescan: wake.NewSignal(), payees: map[common.Address]bool{cfg.Account: true},
 		open: make(map[fastpay.ID]*openOrder), closed: make(map[fastpay.ID]struct{}), waiting: make(map[fastpay.ID]*waiting),
 		outstanding: make(map[common.Address]*tally), outOfOrder: make(map[fastpay.ID]deferral),
+		readers: readerState{stages: make(map[fastpay.ID]fastpay.Stage)},
 	}
 	b.outbox = newOutbox(b.metrics)
 	b.resolveCapabilities()

@@ -176,7 +176,7 @@ func (b *Book) writeAcknowledgements(sync bool) (written bool, err error) {
 			return false, err
 		}
 	}
-	if err := b.cfg.Store.Put(t.write, sync); err != nil {
+	if err := b.write(t.write, sync); err != nil {
 		return false, err
 	}
 	b.metrics.undelivered.Sub(float64(len(acknowledged)))

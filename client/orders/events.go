@@ -3,6 +3,7 @@ package orders
 import (
 	"encoding/binary"
 	"slices"
+	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
@@ -17,16 +18,17 @@ type Event struct {
 	Order   Order // in its current state
 }
 
-// eventLog numbers the events. Book.mu guards it.
+// eventLog numbers the events. Changing it requires Book.mu.
 type eventLog struct {
-	made, durable uint64
-	more          wake.Broadcast
+	made    uint64
+	durable atomic.Uint64
+	more    wake.Broadcast
 }
 
 func (l *eventLog) load(store Store) error {
 	return store.Range([]byte{storekey.ClientEvent}, []byte{storekey.ClientEvent + 1}, true, func(key, _ []byte) (bool, error) {
 		l.made = binary.BigEndian.Uint64(key[1:9])
-		l.durable = l.made
+		l.durable.Store(l.made)
 		return false, nil
 	})
 }
@@ -39,17 +41,15 @@ func (l *eventLog) add(write changes, id fastpay.ID, kind Kind) {
 
 // publish exposes the added events to readers. They must be on disk.
 func (l *eventLog) publish() {
-	if l.durable < l.made {
-		l.durable = l.made
+	if l.durable.Swap(l.made) < l.made {
 		l.more.Notify()
 	}
 }
 
 // LastEvent returns the number of the newest event, or 0, and a channel that is closed when a newer one exists.
 func (b *Book) LastEvent() (number uint64, more <-chan struct{}) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.events.durable, b.events.more.Next()
+	more = b.events.more.Next()
+	return b.events.durable.Load(), more
 }
 
 // Events returns up to limit events after a number, oldest first. It skips the events of pruned orders. Errors come

@@ -29,7 +29,7 @@ func (t *batch) updateAll(states []paymentState) error {
 	for _, f := range states {
 		if o := b.confirmedOrder(&f); o != nil {
 			if room--; room < 0 {
-				b.deferFinal(o, f)
+				t.deferFinal(o, f)
 				continue
 			}
 		}
@@ -55,8 +55,10 @@ func (b *Book) confirmedOrder(f *paymentState) *openOrder {
 }
 
 // deferFinal leaves a confirmed order to a later batch. It stops counting toward the limits at once.
-func (b *Book) deferFinal(o *openOrder, f paymentState) {
+func (t *batch) deferFinal(o *openOrder, f paymentState) {
+	b := t.book
 	o.Stage, o.deferred = f.payment.Stage, true
+	t.updated = append(t.updated, f.id)
 	b.count(o, o.Stage)
 	b.finals = append(b.finals, f)
 }

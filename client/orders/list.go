@@ -8,7 +8,6 @@ import (
 	"sort"
 	"time"
 
-	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/ethereum/go-ethereum/common"
@@ -151,55 +150,4 @@ func (b *Book) listWaiting(before uint64) (out []listed) {
 	})
 	slices.SortFunc(out, func(x, y listed) int { return cmp.Compare(y.position, x.position) })
 	return out
-}
-
-func waitingOrder(board *fastpay.Board, tx *fastpay.Tx, d acceptance.Decision) Order {
-	env := tx.Envelope()
-	return Order{
-		ID: tx.ID(), Payer: env.Sender, Payee: env.Recipient, Asset: env.Asset, Amount: env.Amount, Fee: env.Fee, Note: env.Note,
-		State: Waiting, Stage: board.Stage(tx.ID()), Decision: d,
-	}
-}
-
-// Show returns an order or a waiting payment. It returns false for any other payment and for a pruned order.
-func (b *Book) Show(id fastpay.ID) (Order, bool, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if w := b.waiting[id]; w != nil {
-		var o Order
-		held := false
-		b.cfg.Replica.Read(func(board *fastpay.Board) {
-			var tx *fastpay.Tx
-			if tx, held = board.Tx(id); held {
-				o = waitingOrder(board, tx, w.decision)
-			}
-		})
-		err := b.addText(&o)
-		return o, held && err == nil, err
-	}
-	return b.show(id)
-}
-
-// show returns an accepted order. The caller holds mu.
-func (b *Book) show(id fastpay.ID) (Order, bool, error) {
-	s, known, err := b.get(id)
-	if err != nil || !known || s == nil {
-		return Order{}, false, err
-	}
-	o := b.view(id, s)
-	if current, open := b.open[id]; open {
-		o.Stage = current.Stage
-	}
-	qc, err := b.encodedQC(s)
-	if err != nil {
-		return Order{}, false, err
-	}
-	o.Messages = make([]Message, len(s.Messages))
-	for i := range s.Messages {
-		if o.Messages[i], err = b.render(id, s, &s.Messages[i], qc); err != nil {
-			return Order{}, false, err
-		}
-	}
-	err = b.addText(&o)
-	return o, err == nil, err
 }

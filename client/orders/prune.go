@@ -36,5 +36,5 @@ func (b *Book) prune() error {
 		return err
 	}
 	b.kept, b.pruned = b.kept-pruned, next
-	return b.cfg.Store.Put(w, false) // unsynced: a crash only delays the pruning
+	return b.write(w, false) // unsynced: a crash only delays the pruning
 }

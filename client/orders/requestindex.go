@@ -57,7 +57,7 @@ func (b *Book) TieEarlier(madeOf func(note common.Hash, at time.Time) (time.Time
 				w.set(requestIndexKey(s.requestNote(), made, s.Number), id[:])
 			}
 		}
-		return b.cfg.Store.Put(w, false) // unsynced: a crash only repeats the work
+		return b.write(w, false) // unsynced: a crash only repeats the work
 	})
 }
 
