@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/internal/noteindex"
 	"github.com/allegro-p2p/allegro/client/internal/share"
 	"github.com/allegro-p2p/allegro/client/internal/window"
 	"github.com/allegro-p2p/allegro/client/notes"
@@ -53,15 +54,16 @@ type Client struct {
 	markClosed context.CancelFunc
 
 	planner   *planner.Planner // tracks the client's own payments as promises
-	keyLocks  keyLocks
+	keyLocks  wake.KeyMutex[common.Hash]
 	allowance *Allowance
+	byNote    noteindex.Index // the Board's lock guards it
 
 	requests    *Requests
 	orders      *orders.Book
 	transfers   *transferReader // nil without Config.Transfers
 	refunds     *refundStore
-	refundLocks keyLocks               // by the hash of the invoice's note, or the id of an order without an invoice
-	behind      atomic.Pointer[uint64] // blocks that the follower has yet to read; nil before its first update
+	refundLocks wake.KeyMutex[common.Hash] // by the hash of the invoice's note, or the id of an order without an invoice
+	behind      atomic.Pointer[uint64]     // blocks that the follower has yet to read; nil before its first update
 }
 
 // New returns a client with the state that its store holds. Nothing runs until [Client.Run] is called.

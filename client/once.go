@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/request"
@@ -39,7 +38,7 @@ func (c *Client) payOnce(ctx context.Context, key string, o Order, pay payFunc) 
 	if err != nil {
 		return id, false, err
 	}
-	defer c.keyLocks.unlock(hash)
+	defer c.keyLocks.Unlock(hash)
 	if id, before, err = c.paidOrder(hash, &o); before || err != nil {
 		return id, before, err
 	}
@@ -53,7 +52,7 @@ func (c *Client) PayAgain(ctx context.Context, key string, o Order) (fastpay.ID,
 	if err != nil {
 		return fastpay.ID{}, err
 	}
-	defer c.keyLocks.unlock(hash)
+	defer c.keyLocks.Unlock(hash)
 	return c.pay(ctx, o, &hash)
 }
 
@@ -63,7 +62,7 @@ func (c *Client) lockKey(ctx context.Context, key string) (common.Hash, error) {
 		return common.Hash{}, errors.New("paying: the idempotency key is empty")
 	}
 	hash := common.Hash(sha256.Sum256([]byte(key)))
-	return hash, c.keyLocks.lock(ctx, hash)
+	return hash, c.keyLocks.LockContext(ctx, hash)
 }
 
 // repeatedAfter is how long a payment must have waited for its quorum before an identical order counts as a repeat. A
@@ -177,38 +176,4 @@ func recordOnce(w *replica.Write, entries []entry) error {
 		}
 	}
 	return nil
-}
-
-// keyLocks is a set of mutexes, one per key. The zero value is ready to use.
-type keyLocks struct {
-	mu   sync.Mutex
-	held map[common.Hash]chan struct{} // closed on unlock
-}
-
-func (t *keyLocks) lock(ctx context.Context, key common.Hash) error {
-	for {
-		t.mu.Lock()
-		free, busy := t.held[key]
-		if !busy {
-			if t.held == nil {
-				t.held = make(map[common.Hash]chan struct{})
-			}
-			t.held[key] = make(chan struct{})
-			t.mu.Unlock()
-			return nil
-		}
-		t.mu.Unlock()
-		select {
-		case <-free:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-func (t *keyLocks) unlock(key common.Hash) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	close(t.held[key])
-	delete(t.held, key)
 }

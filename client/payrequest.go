@@ -99,7 +99,7 @@ func (c *Client) payRequest(ctx context.Context, r *request.Request, o RequestOr
 	if err != nil {
 		return id, false, err
 	}
-	defer c.keyLocks.unlock(requestKey)
+	defer c.keyLocks.Unlock(requestKey)
 	parts, key, err := c.requestParts(r)
 	if err != nil {
 		return id, false, err
@@ -108,7 +108,7 @@ func (c *Client) payRequest(ctx context.Context, r *request.Request, o RequestOr
 		if key, err = c.lockKey(ctx, o.Key); err != nil {
 			return id, false, err
 		}
-		defer c.keyLocks.unlock(key)
+		defer c.keyLocks.Unlock(key)
 		if id, before, err = c.paidRequest(key, r, &o); before || err != nil {
 			return id, before, err
 		}
@@ -240,15 +240,16 @@ func (c *Client) withNoteOf(r *request.Request) (map[fastpay.ID]replica.Record, 
 	var ids []fastpay.ID
 	note, refund := fastpay.NoteHash(r.Note), fastpay.NoteHash(invoice.RefundNote(r.Note))
 	c.replica.Read(func(b *fastpay.Board) {
-		ids = slices.DeleteFunc(b.Account(r.Payee, b.Len()), func(id fastpay.ID) bool {
-			tx, _ := b.Tx(id)
+		for _, tx := range slices.Concat(c.byNote.Find(b, note), c.byNote.Find(b, refund)) {
 			env := tx.Envelope()
-			own, want := env.Sender, note
+			own, other, want := env.Sender, env.Recipient, note
 			if env.Sender == r.Payee {
-				own, want = env.Recipient, refund
+				own, other, want = env.Recipient, env.Sender, refund
 			}
-			return r.Note == "" || env.Note != want || env.Asset != r.Asset || env.Payout || c.accounts.signer(own) == nil
-		})
+			if r.Note != "" && other == r.Payee && env.Note == want && env.Asset == r.Asset && !env.Payout && c.accounts.signer(own) != nil {
+				ids = append(ids, tx.ID())
+			}
+		}
 	})
 	records, key := make(map[fastpay.ID]replica.Record), sha256.Sum256([]byte(KeyOf(r)))
 	for _, id := range ids {

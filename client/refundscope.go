@@ -65,13 +65,13 @@ func (c *Client) lockScope(ctx context.Context, read func() (refundScope, error)
 	scope, err := read()
 	for err == nil {
 		key := scope.key
-		if err := c.refundLocks.lock(ctx, key); err != nil {
+		if err := c.refundLocks.LockContext(ctx, key); err != nil {
 			return scope, nil, err
 		}
 		if scope, err = read(); err == nil && scope.key == key {
-			return scope, func() { c.refundLocks.unlock(key) }, nil
+			return scope, func() { c.refundLocks.Unlock(key) }, nil
 		}
-		c.refundLocks.unlock(key)
+		c.refundLocks.Unlock(key)
 	}
 	return scope, nil, err
 }

@@ -66,9 +66,9 @@ func (l *Requests) archived(note common.Hash) (kept KeptRequest, ok bool, err er
 	return kept, err == nil, err
 }
 
-// last returns the newest request with a note hash, whether it is active or not.
+// last returns the newest request with a note hash, whether it is active or not. It may not be durable yet.
 func (l *Requests) last(note common.Hash) (KeptRequest, bool, error) {
-	if kept, ok := l.ByNote(note); ok {
+	if kept, ok := l.active(note); ok {
 		return kept, true, nil
 	}
 	return l.archived(note)
@@ -107,6 +107,8 @@ func (l *Requests) eachArchived(visit func(note common.Hash, key []byte)) (err e
 // until means no limit.
 func (l *Requests) newest(text string, until time.Time) (newest KeptRequest, err error) {
 	note := fastpay.NoteHash(text)
+	l.notes.Lock(note)
+	defer l.notes.Unlock(note)
 	switch kept, ok, err := l.last(note); {
 	case err != nil || ok && (until.IsZero() || kept.Made.Before(until)):
 		return kept, err

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client/internal/expiry"
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -49,9 +51,7 @@ type KeptRequest struct {
 }
 
 // Expired reports whether the request has expired at the given time.
-func (k *KeptRequest) Expired(now time.Time) bool {
-	return k.Expires != 0 && now.Unix() >= 0 && uint64(now.Unix()) >= k.Expires
-}
+func (k *KeptRequest) Expired(now time.Time) bool { return expiry.Passed(k.Expires, now) }
 
 // Requests holds a client's payment requests, so that incoming payments can be matched to them. The active ones are in
 // memory. Evicted and removed requests stay in the store permanently, and a payment counts toward the newest request
@@ -63,8 +63,13 @@ type Requests struct {
 	minimum map[common.Address]uint256.Int // the network's minimum amount, by token
 	shop    *shopSigner
 
-	mu            wake.Mutex // held during writes, so that a note is used only once
+	// notes is locked for a note until its change is durable. The book does not wait for that: it writes to the same store, so
+	// an order is never durable before its request.
+	notes wake.KeyMutex[common.Hash]
+
+	mu            wake.Mutex // guards the fields below; it is acquired after the book's lock, and never held during a sync
 	byNote        map[common.Hash]KeptRequest
+	expiries      expiry.Queue
 	creationTimes map[int64]bool // in Unix microseconds
 	legacy        []common.Hash  // notes of requests that an earlier version stored without paidBefore
 }
@@ -188,13 +193,33 @@ func (l *Requests) Add(r request.Request, now time.Time) error {
 	if minimum := l.minimum[r.Asset]; r.Amount.Lt(&minimum) {
 		return &walletapi.MinimumError{Asset: r.Asset, Minimum: minimum}
 	}
-	return l.book.Still(func() error { return l.add(r, now) })
+	note := fastpay.NoteHash(r.Note)
+	l.notes.Lock(note)
+	defer l.notes.Unlock(note)
+	if err := l.change(func() error { return l.add(note, r, now) }); err != nil {
+		return err
+	}
+	if err := l.store.Put(nil, true); err != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.drop(note)
+		return fmt.Errorf("storing the payment request: %w", err)
+	}
+	return nil
 }
 
-func (l *Requests) add(r request.Request, now time.Time) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	note := fastpay.NoteHash(r.Note)
+// change calls f with mu held, while no payment can be accepted or reversed. f must not wait for a sync, which would delay
+// all payments.
+func (l *Requests) change(f func() error) error {
+	return l.book.Still(func() error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return f()
+	})
+}
+
+// add writes a request without a sync.
+func (l *Requests) add(note common.Hash, r request.Request, now time.Time) error {
 	earlier, known := l.byNote[note]
 	if known && !earlier.Expired(now) {
 		if paid, err := l.paidSince(&earlier); err != nil {
@@ -208,7 +233,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 	evicted, full := note, !known && len(l.byNote) >= MaxRequests
 	if full {
 		var ok bool
-		if evicted, ok = l.firstExpired(now); !ok {
+		if evicted, ok = l.expiries.FirstPassed(now); !ok {
 			return ErrTooManyRequests
 		}
 	}
@@ -232,7 +257,7 @@ func (l *Requests) add(r request.Request, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(w.Set(requestKey(note), value), l.store.Commit(w, true)); err != nil {
+	if err := errors.Join(w.Set(requestKey(note), value), l.store.Commit(w, false)); err != nil {
 		return fmt.Errorf("storing the payment request: %w", err)
 	}
 	if full {
@@ -273,26 +298,35 @@ func (l *Requests) paidSince(k *KeptRequest) (uint256.Int, error) {
 // reused, and it is listed only if [RequestFilter.Removed] is set. Anyone who has its URI can still pay it. Such a
 // payment appears in its invoice, so that it can be refunded, but its messages do not name the request.
 func (l *Requests) Remove(note common.Hash) (kept KeptRequest, ok bool, err error) {
-	err = l.book.Still(func() error {
-		l.mu.Lock()
-		defer l.mu.Unlock()
+	l.notes.Lock(note)
+	defer l.notes.Unlock(note)
+	err = l.change(func() error {
 		if kept, ok = l.byNote[note]; !ok {
 			return nil
 		}
-		w := l.store.NewWrite()
-		removed := kept
-		removed.Removed = true
-		err := l.archive(w, removed)
-		if err == nil {
-			err = l.store.Commit(w, true)
-		}
-		if err != nil {
-			return fmt.Errorf("removing a payment request: %w", err)
-		}
-		l.drop(note)
-		return nil
+		return l.remove(note, kept)
 	})
-	return kept, ok, err
+	if ok && err == nil {
+		err = l.store.Put(nil, true)
+	}
+	if err != nil {
+		return kept, ok, fmt.Errorf("removing a payment request: %w", err)
+	}
+	return kept, ok, nil
+}
+
+// remove archives an active request without a sync.
+func (l *Requests) remove(note common.Hash, kept KeptRequest) error {
+	w := l.store.NewWrite()
+	kept.Removed = true
+	if err := l.archive(w, kept); err != nil {
+		return err
+	}
+	if err := l.store.Commit(w, false); err != nil {
+		return err
+	}
+	l.drop(note)
+	return nil
 }
 
 // insert adds a request to the active set, replacing one with the same note.
@@ -300,17 +334,26 @@ func (l *Requests) insert(note common.Hash, kept KeptRequest) {
 	l.drop(note)
 	kept.shop = l.shop
 	l.byNote[note], l.creationTimes[kept.Made.UnixMicro()] = kept, true
+	l.expiries.Add(note, kept.Expires)
 }
 
 func (l *Requests) drop(note common.Hash) {
 	if kept, ok := l.byNote[note]; ok {
 		delete(l.creationTimes, kept.Made.UnixMicro())
 		delete(l.byNote, note)
+		l.expiries.Remove(note, kept.Expires)
 	}
 }
 
 // ByNote returns the active request with the note hash that a payment carries. The request may have expired.
 func (l *Requests) ByNote(note common.Hash) (KeptRequest, bool) {
+	l.notes.Lock(note)
+	defer l.notes.Unlock(note)
+	return l.active(note)
+}
+
+// active is like ByNote, but may return a request that is not durable yet.
+func (l *Requests) active(note common.Hash) (KeptRequest, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	kept, ok := l.byNote[note]
@@ -320,11 +363,9 @@ func (l *Requests) ByNote(note common.Hash) (KeptRequest, bool) {
 // List returns all active requests, newest first.
 func (l *Requests) List() []KeptRequest {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	list := make([]KeptRequest, 0, len(l.byNote))
-	for _, kept := range l.byNote {
-		list = append(list, kept)
-	}
+	list := slices.AppendSeq(make([]KeptRequest, 0, len(l.byNote)), maps.Values(l.byNote))
+	l.mu.Unlock()
+	l.notes.AwaitHolders() // the newest may not be durable yet
 	sortRequests(list)
 	return list
 }
@@ -385,17 +426,6 @@ func (l *Requests) Page(f RequestFilter) (page []KeptRequest, next uint64, err e
 		next = uint64(page[f.Limit-1].Made.UnixMicro())
 	}
 	return page, next, nil
-}
-
-// firstExpired returns the note hash of the request that expired first. The caller holds mu.
-func (l *Requests) firstExpired(now time.Time) (note common.Hash, ok bool) {
-	var at uint64
-	for hash, kept := range l.byNote {
-		if kept.Expired(now) && (!ok || kept.Expires < at || kept.Expires == at && hash.Cmp(note) < 0) {
-			note, at, ok = hash, kept.Expires, true
-		}
-	}
-	return note, ok
 }
 
 func requestKey(note common.Hash) []byte { return append([]byte{storekey.ClientRequest}, note[:]...) }

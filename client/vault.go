@@ -73,10 +73,10 @@ func (c *Client) vaultOnce(ctx context.Context, key string, o walletapi.VaultOrd
 	ctx, finish := c.untilClosed(ctx)
 	defer finish(&err)
 	hash := crypto.Keccak256Hash([]byte(storekey.ClientVaultOrder), []byte(key)) // distinct from the keys of payments
-	if err := c.keyLocks.lock(ctx, hash); err != nil {
+	if err := c.keyLocks.LockContext(ctx, hash); err != nil {
 		return walletapi.VaultResult{}, false, err
 	}
-	defer c.keyLocks.unlock(hash)
+	defer c.keyLocks.Unlock(hash)
 	op, err := c.loadVaultOperation(hash, o)
 	if err != nil {
 		return walletapi.VaultResult{}, false, err
