@@ -24,6 +24,9 @@ const (
 	chargeLife = 24 * time.Hour
 	// maxCharges limits the payments that count at once. Each takes about 200 bytes of memory.
 	maxCharges = walletapi.MaxPayments
+	// sweepInterval is how often an allowance that is in use checks all charges. It must notice a failed payment before the
+	// replica drops it.
+	sweepInterval = time.Second
 )
 
 // ErrTooManyPayments means that an [Allowance] has made too many payments in 24 hours.
@@ -47,8 +50,11 @@ func (e *LimitError) Error() string {
 type Allowance struct {
 	client *Client
 
-	mu      sync.Mutex
+	mu      sync.Mutex // guards the fields below
 	charges map[common.Hash]*charge
+	// charged is an upper bound for the total of the charges in each token. A sweep makes it exact.
+	charged map[common.Address]uint256.Int
+	swept   time.Time // time of the last sweep; charged is not valid while it is zero
 }
 
 // charge is a payment that counts against the limit. It is written before the payment, so it is on disk whenever the
@@ -71,7 +77,7 @@ func chargeKey(once common.Hash) string {
 func (c *Client) Allowance() *Allowance { return c.allowance }
 
 func loadAllowance(c *Client) (*Allowance, error) {
-	a := &Allowance{client: c, charges: make(map[common.Hash]*charge)}
+	a := &Allowance{client: c, charges: make(map[common.Hash]*charge), charged: make(map[common.Address]uint256.Int)}
 	err := c.cfg.Store.Each([]byte{storekey.ClientCharge}, func(key, value []byte) error {
 		ch := new(charge)
 		if err := rlp.DecodeBytes(value, ch); err != nil {
@@ -130,8 +136,9 @@ func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpa
 	return id, nil
 }
 
-// store writes a charge without a sync.
+// store counts a new or changed charge, and writes it without a sync. The caller holds mu.
 func (a *Allowance) store(once common.Hash, ch *charge) error {
+	a.count(ch)
 	value, err := rlp.EncodeToBytes(ch)
 	if err != nil {
 		return err
@@ -143,17 +150,16 @@ func (a *Allowance) store(once common.Hash, ch *charge) error {
 func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	left, err := a.left(o.Asset)
-	fee := a.client.highestFee()
-	switch {
-	case err != nil:
-		return nil, err
-	case o.Amount.Gt(new(saturatingSub(left, fee))):
-		return nil, &LimitError{o.Asset, saturatingSub(left, fee)}
-	case len(a.charges) >= maxCharges:
-		return nil, ErrTooManyPayments
+	fee, now := a.client.highestFee(), a.client.cfg.Now()
+	if now.Sub(a.swept).Abs() >= sweepInterval || a.check(o, fee) != nil {
+		if err := a.sweep(); err != nil {
+			return nil, err
+		}
+		if err := a.check(o, fee); err != nil {
+			return nil, err
+		}
 	}
-	ch := &charge{Asset: o.Asset, Amount: new(uint256.Int).Add(&o.Amount, &fee), Micros: uint64(a.client.cfg.Now().UnixMicro()), inProgress: true}
+	ch := &charge{Asset: o.Asset, Amount: new(uint256.Int).Add(&o.Amount, &fee), Micros: uint64(now.UnixMicro()), inProgress: true}
 	if err := a.store(once, ch); err != nil {
 		return nil, fmt.Errorf("counting the payment for the daily limit: %w", err)
 	}
@@ -161,19 +167,53 @@ func (a *Allowance) reserve(once common.Hash, o *Order) (*charge, error) {
 	return ch, nil
 }
 
+// check returns an error if an order and its fee may exceed a limit. That is certain only after a sweep. The caller holds mu.
+func (a *Allowance) check(o *Order, fee uint256.Int) error {
+	if most := saturatingSub(a.leftAtLeast(o.Asset), fee); o.Amount.Gt(&most) {
+		return &LimitError{o.Asset, most}
+	}
+	if len(a.charges) >= maxCharges {
+		return ErrTooManyPayments
+	}
+	return nil
+}
+
 // left returns the unused limit of a token. The caller holds mu.
 func (a *Allowance) left(asset common.Address) (uint256.Int, error) {
-	left, now := a.client.cfg.DailyLimit[asset], a.client.cfg.Now()
+	if err := a.sweep(); err != nil {
+		return uint256.Int{}, err
+	}
+	return a.leftAtLeast(asset), nil
+}
+
+func (a *Allowance) leftAtLeast(asset common.Address) uint256.Int {
+	return saturatingSub(a.client.cfg.DailyLimit[asset], a.charged[asset])
+}
+
+// sweep deletes the charges that no longer count, and adds up the others. The caller holds mu.
+func (a *Allowance) sweep() error {
+	now := a.client.cfg.Now()
+	clear(a.charged)
+	a.swept = time.Time{} // after an error, charged is incomplete
 	for once, ch := range a.charges {
 		counts, err := a.refresh(once, ch, now)
 		if err != nil {
-			return uint256.Int{}, err
+			return err
 		}
-		if counts && ch.Asset == asset {
-			left = saturatingSub(left, *ch.Amount)
+		if counts {
+			a.count(ch)
 		}
 	}
-	return left, nil
+	a.swept = now
+	return nil
+}
+
+func (a *Allowance) count(ch *charge) {
+	sum := a.charged[ch.Asset]
+	if _, overflow := sum.AddOverflow(&sum, ch.Amount); overflow {
+		sum.SetAllOne()
+	}
+	a.charged[ch.Asset] = sum
 }
 
 // refresh reports whether a charge still counts, and deletes it otherwise. The caller holds mu.

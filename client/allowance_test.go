@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -106,4 +107,35 @@ func TestAllowanceCountsStoredPayments(t *testing.T) {
 	s.allow(20, 12)
 	s.start(disk)
 	s.allow(20, 15)
+}
+
+// A payment checks the earlier ones only once per second, or if it would otherwise be refused.
+func TestAllowanceSweepsOnlyWhenNecessary(t *testing.T) {
+	s := newShop(t)
+	s.allow(12, 12)
+	pay := func(key string, units uint64) (fastpay.ID, error) {
+		id, _, err := s.allowance.Pay(t.Context(), key, s.w.order(units))
+		return id, err
+	}
+	payAndFail := func(key string, units uint64) {
+		id, err := pay(key, units)
+		require.NoError(t, err)
+		s.block(paid(t, s.Client, id), false, true)
+		s.clock.Add(-1) // the block has advanced it
+		s.planner.Pin(fastpay.Block{Number: s.height + 1, Time: 1_000}, nil, false, s.now())
+	}
+	payAndFail("a", 5)
+	payAndFail("b", 5)
+	require.Len(t, s.allowance.charges, 2)
+	payAndFail("c", 5)
+	require.Len(t, s.allowance.charges, 1, "the limit required a sweep")
+	s.clock.Add(1)
+	_, err := pay("d", 1)
+	require.NoError(t, err)
+	require.Len(t, s.allowance.charges, 1, "a second has passed")
+
+	s.crash()
+	s.cfg.DailyLimit = map[common.Address]uint256.Int{asset: *uint256.NewInt(1)}
+	_, err = pay("e", 1)
+	require.ErrorAs(t, err, new(*LimitError), "the first payment of a run counts the stored charges")
 }
