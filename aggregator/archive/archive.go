@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/ethereum/go-ethereum/common"
 	lru "github.com/hashicorp/golang-lru/v2"
 	log "github.com/ipfs/go-log/v2"
 	"github.com/prometheus/client_golang/prometheus"
@@ -79,6 +80,9 @@ type Archive struct {
 	dropped         int                     // number of keys under storekey.AggregatorDropped
 
 	maxUncertified, maxDropped int // sizes that trigger a sweep
+
+	// planKeys is locked for an idempotency key until its plan is durable. It is acquired before visible.
+	planKeys wake.KeyMutex[common.Hash]
 
 	// visible guards the fields below. It is write-locked until a commit is on disk, so that readers never see data
 	// that a crash could undo.

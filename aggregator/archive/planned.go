@@ -33,6 +33,8 @@ type storedPlan struct {
 
 // Planned returns the payment that was planned for a key, or nil. Errors come from the store.
 func (a *Archive) Planned(key common.Hash) (*Planned, error) {
+	a.planKeys.Lock(key)
+	defer a.planKeys.Unlock(key)
 	a.visible.RLock()
 	defer a.visible.RUnlock()
 	return a.planned(key)
@@ -59,6 +61,16 @@ func (a *Archive) planned(key common.Hash) (*Planned, error) {
 // is not before. A tx id belongs to one key only, so Remember lowers p's ValidBefore by a second at a time until its id
 // is unique. Errors come from the store.
 func (a *Archive) Remember(key common.Hash, before, p *Planned) (kept bool, err error) {
+	a.planKeys.Lock(key)
+	defer a.planKeys.Unlock(key)
+	if kept, err = a.writePlan(key, before, p); kept {
+		err = a.cfg.Store.Put(nil, true) // without visible, so that concurrent calls share the sync
+	}
+	return kept && err == nil, err
+}
+
+// writePlan is Remember without the sync.
+func (a *Archive) writePlan(key common.Hash, before, p *Planned) (kept bool, err error) {
 	a.visible.Lock()
 	defer a.visible.Unlock()
 	now, err := a.planned(key)
@@ -85,7 +97,7 @@ func (a *Archive) Remember(key common.Hash, before, p *Planned) (kept bool, err 
 		errs = append(errs, w.Delete(keyPlan(planByTx, a.cfg.Rules.TxID(&now.Envelope))))
 	}
 	errs = append(errs, w.Set(keyPlan(planByKey, key), value), w.Set(keyPlan(planByTx, id), key[:]), w.Set(keyUnsubmitted(a.cfg.Now(), id), nil))
-	if err := errors.Join(append(errs, a.cfg.Store.Commit(w, true))...); err != nil {
+	if err := errors.Join(append(errs, a.cfg.Store.Commit(w, false))...); err != nil {
 		return false, err
 	}
 	a.unsubmitted++

@@ -7,7 +7,9 @@ import (
 
 	"github.com/allegro-p2p/allegro/aggregator/archive"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/disktest"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -113,5 +115,34 @@ func TestKeysGoWithTheArchive(t *testing.T) {
 		require.False(t, r.has(paid))
 		require.Nil(t, r.plannedFor(0))
 		require.EqualValues(t, 4, r.metric("allegro_archive_keys_dropped_total"))
+	})
+}
+
+// A plan that waits for the disk delays neither queries nor other plans, and is not returned before it is durable.
+func TestPlansShareTheirSyncs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		disk := disktest.Wrap(w.disk)
+		w.disk = disk
+		r := w.start()
+		r.remember(1, w.tx(0))
+
+		release, returned := disk.Hold(), make(chan bool, 3)
+		for _, key := range []byte{2, 3} {
+			go func() {
+				kept, err := r.Remember(common.Hash{key}, nil, &archive.Planned{Envelope: w.tx(int(key)).Envelope()})
+				returned <- kept && err == nil
+			}()
+		}
+		synctest.Wait()
+		go func() {
+			p, err := r.Planned(common.Hash{2})
+			returned <- p != nil && err == nil
+		}()
+		assert.NotNil(t, r.plannedFor(1))
+		synctest.Wait()
+		assert.Zero(t, len(returned), "no call may return before the sync")
+		release(nil)
+		require.Equal(t, []bool{true, true, true}, []bool{<-returned, <-returned, <-returned})
 	})
 }
