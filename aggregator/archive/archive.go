@@ -77,6 +77,7 @@ type Archive struct {
 	unarchived      []fastpay.ID            // payments that the Board had at startup and the archive lacks
 	awaitingBlock   map[fastpay.ID]struct{} // certified payments for which no block has been seen since the QC
 	uncertified     map[fastpay.ID]struct{} // archived payments that are neither certified nor final
+	finalFrom       uint64                  // no payment became final earlier, in Unix microseconds; see [Archive.retain]
 	dropped         int                     // number of keys under storekey.AggregatorDropped
 
 	maxUncertified, maxDropped int // sizes that trigger a sweep
@@ -91,6 +92,7 @@ type Archive struct {
 	recent      recent
 	indexed     uint64 // position up to which the search index is complete
 	unsubmitted int    // number of planned payments that are not known to be submitted
+	plannedFrom uint64 // none of those was planned earlier, in Unix microseconds
 	changed     wake.Broadcast
 	failed      error
 }
@@ -313,6 +315,7 @@ func (c *commit) index(old, e *entry) error {
 	}
 	if e.record.Final {
 		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorOpen, id)), c.write.Set(keyFinal(e.finalAt, id), nil))
+		c.a.finalFrom = min(c.a.finalFrom, micros(e.finalAt))
 	} else {
 		errs = append(errs, c.write.Set(keyOf(storekey.AggregatorOpen, id), []byte{certifiedFlag(e)}))
 	}

@@ -91,16 +91,17 @@ func (a *Archive) writePlan(key common.Hash, before, p *Planned) (kept bool, err
 	if err != nil {
 		return false, fmt.Errorf("encoding a planned payment: %w", err)
 	}
-	w, id := a.cfg.Store.NewWrite(), a.cfg.Rules.TxID(&p.Envelope)
+	w, id, at := a.cfg.Store.NewWrite(), a.cfg.Rules.TxID(&p.Envelope), a.cfg.Now()
 	var errs []error
 	if now != nil {
 		errs = append(errs, w.Delete(keyPlan(planByTx, a.cfg.Rules.TxID(&now.Envelope))))
 	}
-	errs = append(errs, w.Set(keyPlan(planByKey, key), value), w.Set(keyPlan(planByTx, id), key[:]), w.Set(keyUnsubmitted(a.cfg.Now(), id), nil))
+	errs = append(errs, w.Set(keyPlan(planByKey, key), value), w.Set(keyPlan(planByTx, id), key[:]), w.Set(keyUnsubmitted(at, id), nil))
 	if err := errors.Join(append(errs, a.cfg.Store.Commit(w, false))...); err != nil {
 		return false, err
 	}
 	a.unsubmitted++
+	a.plannedFrom = min(a.plannedFrom, micros(at))
 	return true, nil
 }
 
@@ -118,13 +119,15 @@ func (a *Archive) retainPlans(until time.Time) (more bool, err error) {
 	defer a.visible.Unlock()
 	c := a.newCommit()
 	looked := 0
-	err = a.cfg.Store.Range([]byte{storekey.AggregatorPlanned, planByAge}, []byte{storekey.AggregatorPlanned, planByAge + 1}, false, func(key, _ []byte) (bool, error) {
+	first := binary.BigEndian.AppendUint64([]byte{storekey.AggregatorPlanned, planByAge}, a.plannedFrom)
+	err = a.cfg.Store.Range(first, []byte{storekey.AggregatorPlanned, planByAge + 1}, false, func(key, _ []byte) (bool, error) {
+		a.plannedFrom = binary.BigEndian.Uint64(key[2:10])
 		if more = looked == maxCommit; more {
 			return false, nil
 		}
 		var reason string
 		switch {
-		case !fromMicros(binary.BigEndian.Uint64(key[2:10])).After(until):
+		case !fromMicros(a.plannedFrom).After(until):
 			reason = tooOld
 		case a.unsubmitted-looked > a.cfg.Limits.Open:
 			reason = tooLarge

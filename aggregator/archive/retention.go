@@ -40,13 +40,16 @@ func (a *Archive) retain() (more bool, err error) {
 		return more, err
 	}
 	c := a.newCommit()
-	err = a.cfg.Store.Range([]byte{storekey.AggregatorFinal}, []byte{storekey.AggregatorFinal + 1}, false, func(key, _ []byte) (bool, error) {
+	// A search from the first key would cross all deletions that the store has not compacted yet, after every payment.
+	first := binary.BigEndian.AppendUint64([]byte{storekey.AggregatorFinal}, a.finalFrom)
+	err = a.cfg.Store.Range(first, []byte{storekey.AggregatorFinal + 1}, false, func(key, _ []byte) (bool, error) {
+		a.finalFrom = binary.BigEndian.Uint64(key[1:9])
 		if more = len(c.order) == maxCommit; more {
 			return false, nil
 		}
 		var reason string
-		switch at := fromMicros(binary.BigEndian.Uint64(key[1:9])); {
-		case !at.After(until):
+		switch {
+		case !fromMicros(a.finalFrom).After(until):
 			reason = tooOld
 		case c.state.Bytes > a.cfg.Retention.Bytes:
 			reason = tooLarge

@@ -1,6 +1,7 @@
 package archive_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,6 +52,31 @@ func TestRetentionDropsTheOldestFinal(t *testing.T) {
 		defer r.stop()
 		require.Equal(t, ids(open), r.list(archive.Filter{}), "payments that are not final are kept")
 		require.Positive(t, r.metric("allegro_archive_bytes"))
+	})
+}
+
+// Retention continues where it has stopped, but also finds what was stored before that point because the clock was set back.
+func TestRetentionSurvivesAClockThatGoesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		var back atomic.Int64
+		w.retention.Time, w.now = time.Hour, func() time.Time { return time.Now().Add(-time.Duration(back.Load())) }
+		r := w.start()
+		for i := range 2 {
+			tx := w.tx(i)
+			r.pay(tx)
+			r.certify(tx)
+			r.block(uint64(2+i), uint64(2+i), tx)
+			r.remember(byte(i), w.tx(2+i))
+			time.Sleep(2 * time.Minute) // retention runs every minute
+			back.Add(int64(10 * time.Minute))
+		}
+		require.Len(t, r.list(archive.Filter{}), 2)
+		time.Sleep(2 * time.Hour)
+		synctest.Wait()
+		require.Empty(t, r.list(archive.Filter{}))
+		require.Nil(t, r.plannedFor(0))
+		require.Nil(t, r.plannedFor(1))
 	})
 }
 

@@ -32,6 +32,7 @@ type world struct {
 	limits    fastpay.BoardLimits
 	retention archive.Retention
 	disk      vfs.FS
+	now       func() time.Time
 }
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
@@ -39,7 +40,7 @@ var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
 // newWorld returns a deterministic world.
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{t: t, limits: fastpay.DefaultBoardLimits(), retention: archive.DefaultRetention(), disk: vfs.NewCrashableMem()}
+	w := &world{t: t, limits: fastpay.DefaultBoardLimits(), retention: archive.DefaultRetention(), disk: vfs.NewCrashableMem(), now: time.Now}
 	var members []fastpay.Member
 	for i := range 2 {
 		seed := sha256.Sum256(fmt.Appendf(nil, "archive member %d", i))
@@ -130,7 +131,7 @@ func (w *world) start() *run {
 	var err error
 	r.store, err = replica.OpenStore("/aggregator/data", w.disk)
 	require.NoError(w.t, err)
-	r.now, err = archive.Clock(r.store, time.Now)
+	r.now, err = archive.Clock(r.store, w.now)
 	require.NoError(w.t, err)
 	r.board, err = replica.New(replica.Config{
 		Rules: w.rules, Limits: w.limits, Store: r.store, Now: r.now, Jitter: func() float64 { return 0 },
