@@ -32,22 +32,32 @@ func (s *Server) collect(ctx context.Context) error {
 	for _, h := range s.cfg.Describer.Heads(s.committee()) {
 		g.heads[h.Validator] = h
 	}
+	var node <-chan struct{} // nil if the peers may have changed
 	for {
-		payments, chain, node := s.cfg.Archive.Changed(), s.cfg.Chain.Changed(), s.cfg.Node.Changed()
+		payments, chain, height := s.cfg.Archive.Changed(), s.cfg.Chain.Changed(), g.height
 		if err := g.poll(); err != nil {
 			return err
+		}
+		// Describing thousands of peers would delay every payment. The node does not signal changes of all details, so
+		// they are also compared after each block.
+		if node == nil || g.height != height {
+			node = s.cfg.Node.Changed()
+			if err := g.pollPeers(); err != nil {
+				return err
+			}
 		}
 		select {
 		case <-payments:
 		case <-chain:
 		case <-node:
+			node = nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
-// poll publishes the changes since the last call.
+// poll publishes the blocks, payments and validator heads since the last call.
 func (g *collector) poll() error {
 	for _, b := range g.cfg.Chain.BlocksAfter(g.height) {
 		g.height = b.Block.Number
@@ -67,7 +77,7 @@ func (g *collector) poll() error {
 			return err
 		}
 	}
-	return g.pollPeers()
+	return nil
 }
 
 func (g *collector) pollPayments() error {

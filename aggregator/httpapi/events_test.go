@@ -133,6 +133,26 @@ func TestEventsReportChanges(t *testing.T) {
 	})
 }
 
+// The peers are not described again for each change of the Board. A change that the node does not signal is reported after
+// the next block.
+func TestEventsDoNotPollPeersForEachPayment(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, f *fakes, v *served) {
+		r := v.stream("/api/v1/events", nil)
+		defer r.close()
+		r.begin()
+		synctest.Wait()
+		f.mu.Lock()
+		f.peers = []p2p.PeerInfo{{ID: p2p.IdentityFromSeed("dave").PeerID(), Name: "dave"}}
+		f.mu.Unlock()
+		f.replica.Wake()
+		synctest.Wait()
+		f.block(7)
+		r.event("head")
+		_, data := r.event("peer")
+		require.Equal(t, "dave", data["name"])
+	})
+}
+
 // A client that reconnects with its last id, in the header or the query, receives the missed events. An id from another
 // run, from the future or evicted from the ring causes a reset.
 func TestReadersComeBack(t *testing.T) {
