@@ -22,7 +22,7 @@ const (
 	// chargeLife is how long a payment counts against the limit. A calendar day would allow twice the limit around
 	// midnight.
 	chargeLife = 24 * time.Hour
-	// maxCharges limits the payments that count at once. Each takes about 200 bytes of memory.
+	// maxCharges limits the payments that count at once. Each takes about 250 bytes of memory.
 	maxCharges = walletapi.MaxPayments
 	// sweepInterval is how often an allowance that is in use checks all charges. It must notice a failed payment before the
 	// replica drops it.
@@ -65,8 +65,9 @@ type charge struct {
 	Micros uint64
 	Fixed  bool `rlp:"optional"` // it is for a chain transaction, and counts until setCharge removes it
 
-	inProgress bool // the payment is still being made
-	final      bool // the payment is finalized
+	inProgress bool       // the payment is still being made
+	payment    fastpay.ID // zero until it was made or looked up
+	final      bool       // the payment is finalized
 }
 
 func chargeKey(once common.Hash) string {
@@ -127,6 +128,7 @@ func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpa
 		_, failed := a.refresh(*once, ch, a.client.cfg.Now())
 		return id, errors.Join(err, failed)
 	}
+	ch.payment = id
 	if made, held := a.client.replica.Record(id); held && made.Tx.Debit() != *ch.Amount {
 		ch.Amount = new(made.Tx.Debit())
 		if err := a.store(*once, ch); err != nil { // the payment was made, and the reserved charge stays on disk
@@ -223,18 +225,32 @@ func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts
 		return true, nil
 	}
 	if recent {
-		id, paid, err := a.client.paidOnce(once)
-		if err != nil {
+		if counts, err := a.mayHavePaid(once, ch); counts || err != nil {
 			return true, err
-		}
-		if paid {
-			made, _ := a.client.replica.Record(id) // an unknown payment may have moved money, so it counts
-			ch.final = made.Stage == fastpay.StageFinalized
-			return true, nil
 		}
 	}
 	delete(a.charges, once)
 	return false, a.client.cfg.Store.Put(map[string][]byte{chargeKey(once): nil}, false)
+}
+
+// mayHavePaid reports whether a charge's payment has moved money or still can. That is assumed if the payment is no longer
+// known. The caller holds mu.
+func (a *Allowance) mayHavePaid(once common.Hash, ch *charge) (paid bool, err error) {
+	var stage fastpay.Stage
+	held := false
+	a.client.replica.Read(func(b *fastpay.Board) {
+		_, held = b.Tx(ch.payment)
+		stage = b.Stage(ch.payment)
+	})
+	if !held || stage.BadEnd() { // only these cases require the store
+		if ch.payment, paid, err = a.client.paidOnce(once); !paid {
+			return false, err
+		}
+		made, _ := a.client.replica.Record(ch.payment)
+		stage = made.Stage
+	}
+	ch.final = stage == fastpay.StageFinalized
+	return true, nil
 }
 
 // setCharge replaces the charge for a chain transaction, and removes it if the amount is zero. The error is a
