@@ -127,7 +127,7 @@ func (c *Client) load() error {
 		Account: c.address, Policy: cfg.Policy, Replica: c.replica, Store: cfg.Store, Requests: requestLookup{c.requests},
 		PaidInFull: cfg.PaidInFull, Reopened: c.refunds.reopened, Refunded: c.refunds.ordered, OnIgnored: c.metrics.transfersIgnored.Inc,
 		Notes: c.notes, Capacity: c.settler.capacity, Share: c.sharer.Share, BlockTime: cfg.SelfSettlement.blockTime(),
-		Told: cfg.Deliverer != nil, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
+		Told: cfg.Deliverer != nil, Concurrency: cfg.DeliveryConcurrency, Now: cfg.Now, Jitter: cfg.Jitter, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return err

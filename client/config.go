@@ -50,6 +50,8 @@ type Config struct {
 	SelfSettlement SelfSettlement
 	// Deliverer receives the messages about accepted payments. It may be nil.
 	Deliverer orders.Deliverer
+	// DeliveryConcurrency is the number of concurrent calls of the Deliverer; see [orders.Config.Concurrency].
+	DeliveryConcurrency int
 	// PaidInFull enables messages of [orders.KindPaidInFull], which the Deliverer must then handle.
 	PaidInFull bool
 	// Shop is the name and return URL that [KeptRequest.Link] gives the checkout page.

@@ -25,7 +25,7 @@ func Attach(server *control.Server, edit ...func(*Config)) (*Client, error) {
 	cfg, in := ConfigOn(server.Peer), &server.Inputs
 	cfg.Key, cfg.Accounts, cfg.Policy, cfg.Deliverer = in.AccountKey, in.OtherKeys, in.Policy, in.Deliverer
 	cfg.PaidInFull, cfg.DailyLimit, cfg.MaxFee = in.PaidInFull, in.DailyLimit, in.MaxFee
-	cfg.SelfSettlement.MaxFeePerHour = in.SelfSettleFee
+	cfg.DeliveryConcurrency, cfg.SelfSettlement.MaxFeePerHour = in.DeliveryConcurrency, in.SelfSettleFee
 	settings := server.Home.Config().Client
 	cfg.Shop = request.Shop{Name: settings.ShopName, ReturnURL: settings.ReturnURL}
 	for _, change := range edit {

@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -36,6 +37,8 @@ type Config struct {
 	Notes Notes
 	// Told must be true if a [Deliverer] will be used. Otherwise no messages are queued for delivery.
 	Told bool
+	// Concurrency is the number of payers whose messages are delivered at once. 0 selects [DefaultConcurrency].
+	Concurrency int
 	// PaidInFull enables messages of [KindPaidInFull].
 	PaidInFull bool
 	// Reopened returns the amount of a request that is due again because partial payments were refunded. made is
@@ -161,6 +164,9 @@ func Open(cfg Config) (*Book, error) {
 	if cfg.Replica == nil || cfg.Store == nil || cfg.Now == nil || cfg.Keep < 0 {
 		return nil, errors.New("orders: Replica, Store and Now are required; Keep must not be negative")
 	}
+	if cfg.Concurrency < 0 || cfg.Concurrency > MaxConcurrency {
+		return nil, fmt.Errorf("orders: the concurrency of deliveries is %d, but must be from 0 to %d", cfg.Concurrency, MaxConcurrency)
+	}
 	if cfg.Jitter == nil {
 		cfg.Jitter = rand.Float64
 	}
@@ -170,7 +176,7 @@ func Open(cfg Config) (*Book, error) {
 		outstanding: make(map[common.Address]*tally), outOfOrder: make(map[fastpay.ID]deferral),
 		readers: readerState{stages: make(map[fastpay.ID]fastpay.Stage)},
 	}
-	b.outbox = newOutbox(b.metrics)
+	b.outbox = newOutbox(b.metrics, cmp.Or(cfg.Concurrency, DefaultConcurrency))
 	b.resolveCapabilities()
 	cfg.Replica.Read(func(board *fastpay.Board) {
 		b.inVault = board.Rules().LaneKind() == fastpay.VaultLane

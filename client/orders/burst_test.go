@@ -139,3 +139,24 @@ func TestAcceptancesOvertakeFinalMessages(t *testing.T) {
 		s.close()
 	})
 }
+
+func TestConcurrencyBoundsTheDeliveries(t *testing.T) {
+	for configured, want := range map[int]int{0: orders.DefaultConcurrency, 1: 1, 40: 40} {
+		synctest.Test(t, func(t *testing.T) {
+			w, started := newWorld(t), make(chan struct{}, 50)
+			w.cfg.Concurrency = configured
+			s := w.start(orders.DelivererFunc(func(ctx context.Context, _ fastpay.ID, _ orders.Message) error {
+				started <- struct{}{}
+				<-ctx.Done()
+				return ctx.Err()
+			}))
+			defer s.close()
+			for payer := range cap(started) {
+				s.certify(w.tx(payer, 5, ""))
+			}
+			require.Len(t, started, want)
+		})
+	}
+	_, err := orders.Open(orders.Config{Replica: new(node), Store: new(failingStore), Now: time.Now, Concurrency: orders.MaxConcurrency + 1})
+	require.ErrorContains(t, err, "concurrency")
+}

@@ -56,9 +56,10 @@ type queue struct {
 // outbox holds the undelivered messages and schedules their delivery. It has its own lock and never uses the store, so
 // deliveries do not wait while the book scans or syncs. Its queues are unbounded, because no message may be lost.
 type outbox struct {
-	metrics    *metrics
-	changed    wake.Signal // an attempt may be due, or due at another time
-	unrecorded wake.Signal // acknowledged is not empty
+	metrics     *metrics
+	concurrency int         // the most attempts in progress
+	changed     wake.Signal // an attempt may be due, or due at another time
+	unrecorded  wake.Signal // acknowledged is not empty
 
 	mu     sync.Mutex // guards the fields below and the queues; it is acquired after Book.mu
 	queues map[queueKey]*queue
@@ -73,9 +74,9 @@ type outbox struct {
 	receiver        receiverState
 }
 
-func newOutbox(m *metrics) *outbox {
+func newOutbox(m *metrics, concurrency int) *outbox {
 	return &outbox{
-		metrics: m, changed: wake.NewSignal(), unrecorded: wake.NewSignal(),
+		metrics: m, concurrency: concurrency, changed: wake.NewSignal(), unrecorded: wake.NewSignal(),
 		queues: make(map[queueKey]*queue), failing: make(map[*queue]struct{}),
 	}
 }

@@ -6,9 +6,13 @@ import (
 	"time"
 )
 
+// DefaultConcurrency and MaxConcurrency are the default and the largest value of [Config.Concurrency].
 const (
-	// maxConcurrent is the number of queues that are delivered concurrently.
-	maxConcurrent = 16
+	DefaultConcurrency = 16
+	MaxConcurrency     = 256
+)
+
+const (
 	// maxUnrecorded is the number of acknowledgements that may wait for the disk before delivery pauses. It bounds the
 	// messages that are repeated after a crash.
 	maxUnrecorded = 1_024
@@ -67,7 +71,7 @@ type acknowledgement struct {
 func (o *outbox) begin(now time.Time) (a *attempt, wait time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	r, limit := &o.receiver, maxConcurrent
+	r, limit := &o.receiver, o.concurrency
 	if r.outage.failures > 0 {
 		limit = 1
 	}

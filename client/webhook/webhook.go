@@ -25,9 +25,9 @@ const (
 	maxQuote  = 256
 	// maxAnswerHeader bounds the header of a response, in bytes.
 	maxAnswerHeader = 64 << 10
-	// maxIdle is the number of idle connections. It equals a Book's concurrency, so that no delivery needs a new
+	// maxIdle is the number of idle connections. It covers a Book's concurrency, so that no delivery needs a new
 	// handshake.
-	maxIdle = 16
+	maxIdle = orders.MaxConcurrency
 	// idleTime is how long an idle connection is kept.
 	idleTime = 90 * time.Second
 )

@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/client/webhook"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -75,10 +76,11 @@ type Client struct {
 
 // Delivery configures a client's notifications about incoming orders.
 type Delivery struct {
-	Webhook    string   `toml:"webhook" comment:"URL that receives each notification as a POST: https, or http on this machine. Empty disables the webhook."`
-	SecretFile string   `toml:"secret_file" comment:"File with the secret that signs webhook requests (whsec_ followed by base64), relative to this directory."`
-	Command    []string `toml:"command" comment:"Program and arguments to run for each notification, which is passed on standard input. Empty disables the command."`
-	PaidInFull bool     `toml:"paid_in_full" comment:"Also send a paid_in_full notification when a payment completes an invoice. The receiver must support that kind."`
+	Webhook     string   `toml:"webhook" comment:"URL that receives each notification as a POST: https, or http on this machine. Empty disables the webhook."`
+	SecretFile  string   `toml:"secret_file" comment:"File with the secret that signs webhook requests (whsec_ followed by base64), relative to this directory."`
+	Command     []string `toml:"command" comment:"Program and arguments to run for each notification, which is passed on standard input. Empty disables the command."`
+	PaidInFull  bool     `toml:"paid_in_full" comment:"Also send a paid_in_full notification when a payment completes an invoice. The receiver must support that kind."`
+	Concurrency int      `toml:"concurrency" comment:"Number of notifications, each for another payer, that the receiver may get at once, from 1 to 256. Raise it if a busy shop's receiver is slow or distant."`
 }
 
 // Aggregator holds the settings of the aggregator role.
@@ -125,7 +127,7 @@ func DefaultConfig(role p2p.Role) Config {
 		P2P:        P2P{Listen: []string{}, Announce: []string{}, Peers: []string{}},
 		Chain:      Chain{RPC: "http://127.0.0.1:8545", Backups: []string{}},
 		Client:     Client{MaxFee: "0.05"},
-		Delivery:   Delivery{SecretFile: secretFile, Command: []string{}},
+		Delivery:   Delivery{SecretFile: secretFile, Command: []string{}, Concurrency: orders.DefaultConcurrency},
 		API:        API{Hosts: []string{}, DailyLimit: "0"},
 		SelfSettle: SelfSettle{MaxFeePerHour: "5"},
 		Aggregator: Aggregator{
@@ -273,6 +275,8 @@ func (c Client) check() error {
 
 func (d Delivery) check() error {
 	switch {
+	case d.Concurrency < 1 || d.Concurrency > orders.MaxConcurrency:
+		return keyErrorf("delivery.concurrency", " is %d, but must be from 1 to %d", d.Concurrency, orders.MaxConcurrency)
 	case d.Webhook != "" && len(d.Command) > 0:
 		return keyErrorf("delivery.command", " and delivery.webhook are both set, but each notification is sent only once: clear one of them")
 	case d.Webhook != "" && d.SecretFile == "":

@@ -31,6 +31,8 @@ type Inputs struct {
 	Keyring    *Keyring            // opens accounts that are added later; nil if the role has no account
 	Deliverer  orders.Deliverer    // clients only; nil if notifications are off
 	PaidInFull bool                // also deliver paid_in_full notifications
+	// DeliveryConcurrency is the number of notifications that are delivered at once.
+	DeliveryConcurrency int
 
 	File   *netfile.File
 	Rules  *fastpay.Rules
@@ -66,7 +68,7 @@ func (h *Home) Inputs(now func() time.Time) (in Inputs, err error) {
 	case p2p.RoleValidator:
 		in.VoteKey, err = h.VoteKey()
 	case p2p.RoleClient:
-		in.PaidInFull = cfg.Delivery.PaidInFull
+		in.PaidInFull, in.DeliveryConcurrency = cfg.Delivery.PaidInFull, cfg.Delivery.Concurrency
 		if in.SelfSettleFee, err = cfg.SelfSettle.MaxFee(); err != nil {
 			return in, err
 		}

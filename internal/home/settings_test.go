@@ -40,6 +40,7 @@ var nonDefaults = map[string]string{
 	"delivery.webhook":             "https://shop.example/orders",
 	"delivery.secret_file":         "/run/secrets/webhook",
 	"delivery.paid_in_full":        "true",
+	"delivery.concurrency":         "64",
 	"delivery.command":             "/usr/local/bin/order,--quiet",
 	"api.listen":                   "127.0.0.1:7480",
 	"api.hosts":                    "wallet.example",

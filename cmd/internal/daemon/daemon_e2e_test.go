@@ -213,7 +213,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 	// Returns the deliverer of orders, or the error that prevents it.
 	deliverer := func(d *Daemon) any {
 		in, err := d.Home.Inputs(time.Now)
-		return fmt.Sprintf("%T %t %v", in.Deliverer, in.PaidInFull, err)
+		return fmt.Sprintf("%T %t %d %v", in.Deliverer, in.PaidInFull, in.DeliveryConcurrency, err)
 	}
 	// The follower subscribes to new blocks at chain.heads if that is set, and otherwise at the node.
 	elsewhere, err := net.Listen("tcp", "127.0.0.1:0")
@@ -291,6 +291,7 @@ func TestEveryConfigKeyHasAnEffect(t *testing.T) {
 		}},
 		"delivery.webhook":      {"https://shop.example/orders", daemon(deliverer)},
 		"delivery.paid_in_full": {"true", daemon(deliverer)},
+		"delivery.concurrency":  {"64", daemon(deliverer)},
 		"delivery.command":      {"true,--version", daemon(deliverer)},
 		"delivery.secret_file": {"other", func(_ *testing.T, h *home.Home) any {
 			h.Config().Delivery.Webhook = "https://shop.example/orders"
