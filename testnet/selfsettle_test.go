@@ -13,11 +13,14 @@ import (
 	"github.com/allegro-p2p/allegro/client/orders"
 	clientvault "github.com/allegro-p2p/allegro/client/vault"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/disktest"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -127,6 +130,33 @@ func TestPayeeSettlesAloneAfterARestart(t *testing.T) {
 		for _, o := range all {
 			require.Nil(t, o.Transfer, "Carol's earned fees do not count as a sale")
 		}
+	})
+}
+
+// A fee that is not on disk would escape the hourly cap after a power cut.
+func TestPayeeStoresTheFeeBeforeItSettles(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		disk := disktest.Wrap(vfs.NewMem())
+		s := startShops(t, ctx, func(cfg *testnet.Config) {
+			others := cfg.FS
+			cfg.FS = func(name string) vfs.FS {
+				if name == "bob" {
+					return disk
+				}
+				return others(name)
+			}
+		}, nil)
+		defer s.close(t)
+		s.accepts.Store(false)
+		alice, bob := s.Peer("alice"), s.Peer("bob")
+		id := pay(t, ctx, alice, bob, 1)
+		require.True(t, acceptsWithin(t, bob, id, 4*time.Second))
+		release := disk.Hold()
+		time.Sleep(3 * time.Minute) // in virtual time; the payee waits one minute for the validators
+		assert.Equal(t, fastpay.StageCertified, stage(alice, id))
+		release(nil)
+		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 	})
 }
 
