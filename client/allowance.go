@@ -63,11 +63,12 @@ type charge struct {
 	Asset  common.Address
 	Amount *uint256.Int
 	Micros uint64
-	Fixed  bool `rlp:"optional"` // it is for a chain transaction, and counts until setCharge removes it
+	// Fixed is set if the charge depends on no payment's outcome: its payment is finalized, or it is for a chain transaction
+	// and only setCharge removes it early.
+	Fixed bool `rlp:"optional"`
 
 	inProgress bool       // the payment is still being made
 	payment    fastpay.ID // zero until it was made or looked up
-	final      bool       // the payment is finalized
 }
 
 func chargeKey(once common.Hash) string {
@@ -141,6 +142,10 @@ func (a *Allowance) pay(ctx context.Context, o Order, once *common.Hash) (fastpa
 // store counts a new or changed charge, and writes it without a sync. The caller holds mu.
 func (a *Allowance) store(once common.Hash, ch *charge) error {
 	a.count(ch)
+	return a.write(once, ch)
+}
+
+func (a *Allowance) write(once common.Hash, ch *charge) error {
 	value, err := rlp.EncodeToBytes(ch)
 	if err != nil {
 		return err
@@ -221,7 +226,7 @@ func (a *Allowance) count(ch *charge) {
 // refresh reports whether a charge still counts, and deletes it otherwise. The caller holds mu.
 func (a *Allowance) refresh(once common.Hash, ch *charge, now time.Time) (counts bool, err error) {
 	recent := now.Sub(time.UnixMicro(int64(ch.Micros))) < chargeLife
-	if ch.inProgress || recent && (ch.final || ch.Fixed) {
+	if ch.inProgress || recent && ch.Fixed {
 		return true, nil
 	}
 	if recent {
@@ -249,8 +254,10 @@ func (a *Allowance) mayHavePaid(once common.Hash, ch *charge) (paid bool, err er
 		made, _ := a.client.replica.Record(ch.payment)
 		stage = made.Stage
 	}
-	ch.final = stage == fastpay.StageFinalized
-	return true, nil
+	if ch.Fixed = stage == fastpay.StageFinalized; ch.Fixed {
+		err = a.write(once, ch) // so that the next run need not read the payment
+	}
+	return true, err
 }
 
 // setCharge replaces the charge for a chain transaction, and removes it if the amount is zero. The error is a

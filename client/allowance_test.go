@@ -1,6 +1,7 @@
 package client
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -138,4 +139,20 @@ func TestAllowanceSweepsOnlyWhenNecessary(t *testing.T) {
 	s.cfg.DailyLimit = map[common.Address]uint256.Int{asset: *uint256.NewInt(1)}
 	_, err = pay("e", 1)
 	require.ErrorAs(t, err, new(*LimitError), "the first payment of a run counts the stored charges")
+}
+
+// After a restart, the allowance does not read the payments that an earlier run has seen finalized.
+func TestAllowanceStoresThatAPaymentIsFinal(t *testing.T) {
+	s := newShop(t)
+	s.allow(20, 20)
+	id, _, err := s.allowance.Pay(t.Context(), "a", s.w.order(5))
+	require.NoError(t, err)
+	s.block(paid(t, s.Client, id), true, true)
+	s.allow(20, 15)
+	require.NoError(t, s.commit(nil))
+	s.crash()
+	s.allow(20, 15)
+	require.Zero(t, s.allowance.charges[sha256.Sum256([]byte("a"))].payment)
+	s.clock.Add(24 * 3600)
+	s.allow(20, 20)
 }
