@@ -1,8 +1,6 @@
 package orders
 
 import (
-	"cmp"
-
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
@@ -14,7 +12,7 @@ type readerState struct {
 	mu wake.Mutex // guards the fields below, and is held while an order is read; it is acquired after Book.mu
 	// writing is the write in progress. The store may already return its values, although they are not durable.
 	writing changes
-	// stages holds the stages of open orders, which can change without a write.
+	// stages holds the stages of the open orders that this run has updated. A stage can change without a write.
 	stages map[fastpay.ID]fastpay.Stage
 }
 
@@ -58,7 +56,9 @@ func (b *Book) readStable(id fastpay.ID) (s *storedOrder, qc []byte, err error) 
 	if s, _, err = b.get(id); s == nil || err != nil {
 		return nil, nil, err
 	}
-	s.Stage = cmp.Or(r.stages[id], s.Stage)
+	if stage, updated := r.stages[id]; updated {
+		s.Stage = stage
+	}
 	qc, err = b.encodedQC(s)
 	return s, qc, err
 }
