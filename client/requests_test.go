@@ -8,6 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/client/request"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/ethereum/go-ethereum/common"
@@ -192,10 +193,13 @@ func TestARequestThatIsNotDurableIsNotMade(t *testing.T) {
 	disk := &unsyncable{}
 	store := w.store(errorfs.Wrap(vfs.NewMem(), disk))
 	l := w.client(store).Requests()
+	require.NoError(t, l.Add(testRequest("old", 0), time.Unix(1000, 0)))
 	disk.broken.Store(true)
-	require.ErrorContains(t, l.Add(testRequest("INV-1", 0), time.Unix(1000, 0)), "storing the payment request")
-	require.Empty(t, l.List())
-	require.Error(t, store.Close())
+	err := l.Add(testRequest("INV-1", 0), time.Unix(1000, 0))
+	require.ErrorContains(t, err, "storing the payment request")
+	require.ErrorIs(t, err, replica.ErrStoreFailed)
+	require.Equal(t, []string{"old"}, notesOf(l))
+	require.ErrorIs(t, store.Close(), replica.ErrStoreFailed)
 }
 
 // A payer validates a request against its own peer's state.

@@ -1,14 +1,12 @@
 package client
 
 import (
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/disktest"
-	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
@@ -78,22 +76,9 @@ func TestRequestsShareTheirSyncs(t *testing.T) {
 		_, ok := l.ByNote(fastpay.NoteHash("old"))
 		assert.True(t, ok)
 		assert.Zero(t, len(returned), "no call may return before the sync")
-		release(nil)
+		release()
 		synctest.Wait()
 		require.Len(t, returned, 7)
 		require.NoError(t, l.store.Close())
-	})
-}
-
-func TestRequestIsNotShownAfterAFailedSync(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l, disk, _ := heldRequests(t)
-		release, added := disk.Hold(), make(chan error)
-		go func() { added <- l.Add(testRequest("a", 0), time.Now()) }()
-		synctest.Wait()
-		release(errors.New("the disk has failed"))
-		require.ErrorIs(t, <-added, replica.ErrStoreFailed)
-		require.ElementsMatch(t, []string{"old", "removed"}, notesOf(l))
-		require.ErrorIs(t, l.store.Close(), replica.ErrStoreFailed)
 	})
 }

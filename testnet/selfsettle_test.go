@@ -155,7 +155,7 @@ func TestPayeeStoresTheFeeBeforeItSettles(t *testing.T) {
 		release := disk.Hold()
 		time.Sleep(3 * time.Minute) // in virtual time; the payee waits one minute for the validators
 		assert.Equal(t, fastpay.StageCertified, stage(alice, id))
-		release(nil)
+		release()
 		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 	})
 }

@@ -142,7 +142,7 @@ func TestPlansShareTheirSyncs(t *testing.T) {
 		assert.NotNil(t, r.plannedFor(1))
 		synctest.Wait()
 		assert.Zero(t, len(returned), "no call may return before the sync")
-		release(nil)
+		release()
 		require.Equal(t, []bool{true, true, true}, []bool{<-returned, <-returned, <-returned})
 	})
 }

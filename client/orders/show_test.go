@@ -56,7 +56,7 @@ func TestReadersWaitOnlyForTheSyncOfTheirOrder(t *testing.T) {
 			}()
 			synctest.Wait()
 			assert.Empty(t, shown, "the order is not durable")
-			release(nil)
+			release()
 			require.Equal(t, change.state, <-shown)
 		}
 		require.Equal(t, fastpay.StageFinalized, s.show(closing).Stage)

@@ -12,12 +12,7 @@ import (
 // Disk wraps a file system. It affects only the syncs of Pebble's write-ahead logs.
 type Disk struct {
 	vfs.FS
-	hold atomic.Pointer[hold]
-}
-
-type hold struct {
-	released chan struct{}
-	err      error
+	released atomic.Pointer[chan struct{}] // nil before the first Hold
 }
 
 // Wrap returns a Disk that stores its files in fs.
@@ -27,22 +22,17 @@ func Wrap(fs vfs.FS) *Disk {
 	return d
 }
 
-// Hold blocks all syncs until release is called. Those that were blocked then return err.
-func (d *Disk) Hold() (release func(err error)) {
-	h := &hold{released: make(chan struct{})}
-	d.hold.Store(h)
-	return func(err error) {
-		h.err = err
-		d.hold.Store(nil)
-		close(h.released)
-	}
+// Hold blocks all syncs until release is called.
+func (d *Disk) Hold() (release func()) {
+	released := make(chan struct{})
+	d.released.Store(&released)
+	return func() { close(released) }
 }
 
 func (d *Disk) beforeOp(op errorfs.Op) error {
-	h := d.hold.Load()
-	if h == nil || op.Kind != errorfs.OpFileSync && op.Kind != errorfs.OpFileSyncData || !strings.HasSuffix(op.Path, ".log") {
-		return nil
+	sync := op.Kind == errorfs.OpFileSync || op.Kind == errorfs.OpFileSyncData
+	if released := d.released.Load(); released != nil && sync && strings.HasSuffix(op.Path, ".log") {
+		<-*released
 	}
-	<-h.released
-	return h.err
+	return nil
 }
