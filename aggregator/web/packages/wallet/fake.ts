@@ -40,7 +40,7 @@ export class FakeAggregator {
   /** Changes the planned envelopes. */
   plan: Partial<Envelope> = {};
   /** Is called before each request to the aggregator, and can answer it. */
-  intercept: (path: string, signal: AbortSignal) => Promise<Response> | Response | undefined = () => undefined;
+  intercept: (path: string, signal: AbortSignal) => Promise<Response | undefined> | Response | undefined = () => undefined;
   /** Answers the requests to other hosts. */
   site: (request: Request) => Promise<Response> = () => Promise.reject(new TypeError('no such host'));
   private readonly planned = new Map<string, Tx>();
@@ -60,7 +60,7 @@ export class FakeAggregator {
       if (!request.url.startsWith(ORIGIN)) return fake.site(request);
       const path = new URL(request.url).pathname.slice('/api/v1/'.length);
       fake.requests.push(path);
-      return fake.intercept(path, init?.signal ?? request.signal) ?? fake.answer(path, request);
+      return (await fake.intercept(path, init?.signal ?? request.signal)) ?? fake.answer(path, request);
     });
     fake.aggregator = await Aggregator.connect(ORIGIN, fake.world.file);
     return fake;

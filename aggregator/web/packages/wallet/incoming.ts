@@ -1,9 +1,10 @@
 // The payments to an account, from an aggregator's event stream and from its list where the stream has a gap.
 import { factsOf } from '../../peer/stage.ts';
-import { parseEvents } from '../../src/api/stream.ts';
+import { parseEvents, type StreamEvent } from '../../src/api/stream.ts';
 import { anyOf, type Cancellable } from './abort.ts';
 import { decodeCursor, encodeCursor, type Open, type Position, shortId, type Witness } from './cursor.ts';
 import { passing, patiently, pause, refusalOf, request } from './http.ts';
+import { readAhead } from './readahead.ts';
 import { fetchStatus } from './status.ts';
 
 /** The time after which a silent stream is reopened, in milliseconds. The aggregator sends a keep-alive every 15 s. */
@@ -20,6 +21,9 @@ const MAX_PAYMENTS = 1_000_000;
 
 /** The size of a page of the list, and the most done and open payments that a cursor names. */
 const PAGE = 200;
+
+/** The number of events, or entries of the list, that are previewed before their turn. @internal */
+export const READ_AHEAD = 32;
 
 /** The fields of the aggregator's Payment that are used here. */
 interface Summary {
@@ -42,6 +46,9 @@ export interface Change {
   /** A stage that it has had; undefined if the feed knows none. */
   stage?: string | null;
 }
+
+/** Receives a change that will probably be yielded soon. A preview does not move the feed's position. */
+type Preview = (change: Change) => void;
 
 /** Missed reports payments that the aggregator cannot provide. Only the chain or another peer has them. */
 export class Missed extends Error {
@@ -74,6 +81,11 @@ export async function incoming(url: string, payee: string, signal?: AbortSignal)
       yield id;
     }
   })();
+}
+
+/** Reports whether a payment was still collecting votes. Its QC then causes another change. @internal */
+export function awaitsVotes({ stage }: Pick<Change, 'stage'>): boolean {
+  return stage === null || stage === 'ACCEPTED';
 }
 
 function millisOf(micros: string | null): number | undefined {
@@ -141,9 +153,8 @@ export class Feed {
     const witness = await newestWitness(url, signal);
     const payments = (await list(url, `limit=${PAGE}&address=${payee}`, signal)).payments.toReversed();
     const start = Math.max(0, ...payments.map((p) => millisOf(p.first_seen_unix_micros) ?? 0));
-    const waiting = (p: Summary): boolean => p.stage === null || p.stage === 'ACCEPTED';
-    const done = payments.filter((p) => !waiting(p)).map((p) => shortId(p.tx_id));
-    const open = payments.filter((p) => waiting(p) && p.to.toLowerCase() === payee).map((p) => openOf(p, start));
+    const done = payments.filter((p) => !awaitsVotes(p)).map((p) => shortId(p.tx_id));
+    const open = payments.filter((p) => awaitsVotes(p) && p.to.toLowerCase() === payee).map((p) => openOf(p, start));
     return new Feed(url, { payee, start, done, open, witness }, options);
   }
 
@@ -177,7 +188,7 @@ export class Feed {
   }
 
   /** Follows the event stream, and resumes it after an interruption. */
-  async *changes(): AsyncGenerator<Change> {
+  async *changes(preview: Preview = (): void => {}): AsyncGenerator<Change> {
     const { signal } = this.options;
     let lastEvent = ''; // without an id, a stream starts at the newest event
     for (;; await pause(signal)) {
@@ -192,12 +203,23 @@ export class Feed {
         });
         if (!response.ok || !response.body) throw await refusalOf(response);
         handling = true;
-        if (!lastEvent) yield* this.catchUp();
+        if (!lastEvent) yield* this.catchUp(preview);
         handling = false;
-        const alive = new TransformStream<Uint8Array, Uint8Array>({ transform: (chunk, out) => { clearTimeout(timer); timer = watch(); out.enqueue(chunk); } });
-        for await (const { event, data } of parseEvents(response.body.pipeThrough(alive), (id) => { lastEvent = id; })) {
+        const alive = new TransformStream<Uint8Array, Uint8Array>({
+          transform: (chunk, out) => {
+            silence.signal.throwIfAborted(); // a read can outlast this attempt, and must not start a timer then
+            clearTimeout(timer);
+            timer = watch();
+            out.enqueue(chunk);
+          },
+        });
+        const events = parseEvents(response.body.pipeThrough(alive), (id) => { lastEvent = id; });
+        const announce = ({ event, data }: StreamEvent): void => {
+          if (event === 'payment') this.announce(JSON.parse(data) as Summary, preview);
+        };
+        for await (const { event, data } of readAhead(events, READ_AHEAD, announce)) {
           handling = true;
-          yield* this.handle(event, data);
+          yield* this.handle(event, data, preview);
           handling = false;
         }
       } catch (problem) {
@@ -210,8 +232,13 @@ export class Feed {
     }
   }
 
-  private async *handle(event: string, data: string): AsyncGenerator<Change> {
-    if (event === 'reset') yield* this.catchUp();
+  /** Passes a payment to preview if it would be yielded now. */
+  private announce(payment: Summary, preview: Preview): void {
+    if (this.isWanted(payment)) preview({ id: payment.tx_id, stage: payment.stage });
+  }
+
+  private async *handle(event: string, data: string, preview: Preview): AsyncGenerator<Change> {
+    if (event === 'reset') yield* this.catchUp(preview);
     else if (event === 'payment') yield* this.track(JSON.parse(data) as Summary);
     else if (event === 'head') yield* this.tick(millisOf((JSON.parse(data) as { seen_unix_micros: string }).seen_unix_micros) ?? 0);
   }
@@ -233,7 +260,7 @@ export class Feed {
   }
 
   /** Yields every payment that may have changed during a gap: first the pending ones, then the new ones, oldest first. */
-  private async *catchUp(): AsyncGenerator<Change> {
+  private async *catchUp(preview: Preview): AsyncGenerator<Change> {
     const { signal } = this.options;
     const since = new Date(Math.max(this.start, this.newest - OVERLAP)).toISOString();
     const query = new URLSearchParams({ limit: String(PAGE), address: this.payee, since });
@@ -251,7 +278,8 @@ export class Feed {
     for (const id of [...this.pending.keys()]) {
       if (!listed.has(id)) yield { id };
     }
-    for (const payment of [...listed.values()].reverse()) yield* this.track(payment);
+    const oldestFirst = [...listed.values()].reverse().values();
+    for await (const payment of readAhead(oldestFirst, READ_AHEAD, (p) => this.announce(p, preview))) yield* this.track(payment);
   }
 
   /** Reports a gap unless the archive still has the witness. A rebuilt archive can have it, but with another time. */
@@ -265,11 +293,16 @@ export class Feed {
     this.witnessChosen = 0;
   }
 
-  /** Records the state of a payment, and yields it if it is a payment to the payee that was not done at the start. */
+  /** Reports whether a payment is to the payee, and was not done at the start. */
+  private isWanted({ tx_id: id, to, first_seen_unix_micros: seen }: Summary): boolean {
+    return to.toLowerCase() === this.payee && !this.earlier.has(shortId(id)) && ((millisOf(seen) ?? this.newest) >= this.start || this.pending.has(id));
+  }
+
+  /** Records the state of a wanted payment, and yields it. */
   private *track(payment: Summary): Generator<Change> {
+    if (!this.isWanted(payment)) return;
     const { tx_id: id, stage } = payment;
     const seen = millisOf(payment.first_seen_unix_micros) ?? this.newest;
-    if (payment.to.toLowerCase() !== this.payee || this.earlier.has(shortId(id)) || (seen < this.start && !this.pending.has(id))) return;
     this.advance(seen);
     const open = openOf(payment, seen);
     if (stage === 'FINALIZED') this.pending.delete(id);

@@ -4,10 +4,10 @@ import type { Hex } from '../../verifier/bytes.ts';
 import { OutlivedEpoch } from '../../verifier/committees.ts';
 import type { Network } from '../../verifier/network.ts';
 import type { QC } from '../../verifier/qc.ts';
-import { patiently } from './http.ts';
-import { type Change, type Feed, type FeedOptions, Missed } from './incoming.ts';
+import { awaitsVotes, type Change, type Feed, type FeedOptions, Missed } from './incoming.ts';
+import { Lookups, type Records } from './lookups.ts';
 import { type Payment, paymentOf } from './payment.ts';
-import { endedBadly, now, type Status } from './status.ts';
+import { endedBadly, now } from './status.ts';
 
 /** How many handled payments are remembered beyond their expiry, because an id is repeated after a gap. */
 const REMEMBERED = 100_000;
@@ -29,16 +29,14 @@ export interface Payments extends AsyncGenerator<Payment> {
 }
 
 /** The aggregator, as a receiver uses it. @internal */
-export interface Source {
+export interface Source extends Records {
   network: Network;
-  /** Returns the verified QC of a payment, or null if there is none. */
-  qc(id: string): Promise<QC | null>;
-  status(id: string): Promise<Status>;
 }
 
 /** @internal */
 export class Receiver {
-  private readonly source: Source;
+  private readonly network: Network;
+  private readonly lookups: Lookups;
   private readonly feed: Feed;
   private readonly payee: Hex;
   private readonly asset: Hex;
@@ -49,7 +47,8 @@ export class Receiver {
   private readonly unproved = new Map<string, number>();
 
   constructor(source: Source, feed: Feed, payee: Hex, asset: Hex, options: Receiving) {
-    this.source = source;
+    this.network = source.network;
+    this.lookups = new Lookups(source, options.signal);
     this.feed = feed;
     this.payee = payee;
     this.asset = asset;
@@ -61,22 +60,27 @@ export class Receiver {
   }
 
   private async *run(): AsyncGenerator<Payment> {
-    for await (const change of this.feed.changes()) {
+    const preview = (change: Change): void => {
+      if (factsOf(change.stage ?? null).certified && !this.handled.has(change.id)) this.lookups.start(change);
+    };
+    for await (const change of this.feed.changes(preview)) {
       this.options.signal?.throwIfAborted();
       if (this.handled.has(change.id)) this.feed.finish(change.id);
-      else if (change.stage !== 'ACCEPTED') yield* this.examine(change); // the QC causes another change
+      else if (!awaitsVotes(change)) {
+        yield* this.examine(change);
+        this.lookups.discard(change.id);
+      }
     }
   }
 
-  private async *examine({ id, stage: reported }: Change): AsyncGenerator<Payment> {
-    const { signal, skipped } = this.options;
-    const { network } = this.source;
-    const qc = await patiently(() => this.source.qc(id), signal).catch((problem: unknown) => {
+  private async *examine(change: Change): AsyncGenerator<Payment> {
+    const { id, stage: reported } = change;
+    const { network, options: { skipped } } = this;
+    const qc = await this.lookups.qc(id).catch((problem: unknown) => {
       if (problem instanceof OutlivedEpoch) return problem.qc; // skipped below
       throw problem;
     });
-    // A final stage cannot be stale, which saves a request for each payment of a backlog.
-    const status: Status = reported === 'FINALIZED' ? { stage: reported } : await patiently(() => this.source.status(id), signal);
+    const status = await this.lookups.status(change);
     const { stage } = status;
     if (!qc) return this.awaitQC(id, stage ?? reported ?? null);
     const payment = paymentOf(qc, network);
@@ -108,7 +112,7 @@ export class Receiver {
     if (envelope.sender === this.payee) return "it is the account's own withdrawal";
     if (envelope.asset !== this.asset) return 'it pays another token';
     if (endedBadly(stage)) return `the aggregator reports that it is ${stage}`;
-    if (this.source.network.outlivesEpoch(envelope)) return "it outlives its committee's epoch";
+    if (this.network.outlivesEpoch(envelope)) return "it outlives its committee's epoch";
     return undefined;
   }
 
