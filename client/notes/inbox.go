@@ -98,7 +98,7 @@ func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
 		k.expected.add(id, e)
 	}
 	p.in.mu.Unlock()
-	for due := k.expected.next(ctx); due != nil; due = k.expected.next(ctx) {
+	return k.expected.serve(ctx, k.limiter, func(ctx context.Context, due map[fastpay.ID]*expected) error {
 		res, _ := p.request(ctx, k, &p2p.NotesRequest{WantNotes: slices.Collect(maps.Keys(due))}) // unanswered entries are retried
 		for _, note := range res.Notes {
 			e := due[note.ID]
@@ -109,8 +109,8 @@ func (p *Post) fetchFrom(ctx context.Context, k *keeper) error {
 				}
 			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // read decrypts a note and stores its text if it matches the expected hash. Errors come from the store.

@@ -93,12 +93,17 @@ func (ks *keepers) allUnsupported() bool {
 	return len(ks.byID) > 0
 }
 
+// requestPaced is like request, but first waits for the keeper's limiter.
+func (p *Post) requestPaced(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p2p.NotesResponse, answered bool) {
+	if k.limiter.Wait(ctx) != nil {
+		return res, false
+	}
+	return p.request(ctx, k, req)
+}
+
 // request sends a request and reports whether it was answered. It stops a keeper that lacks the protocol.
 func (p *Post) request(ctx context.Context, k *keeper, req *p2p.NotesRequest) (res p2p.NotesResponse, answered bool) {
-	err := k.limiter.Wait(ctx)
-	if err == nil {
-		res, err = k.network.AskNotes(ctx, k.id, req)
-	}
+	res, err := k.network.AskNotes(ctx, k.id, req)
 	if errors.Is(err, p2p.ErrUnsupported) {
 		k.unsupported.Store(true)
 		k.stop()

@@ -75,7 +75,7 @@ func (p *Post) Run(ctx context.Context, network Network) error {
 		p.keepers.start(ctx, network, func(ctx context.Context, k *keeper) {
 			g.Go(func() error { return p.offerTo(ctx, k) })
 			g.Go(func() error { return p.fetchFrom(ctx, k) })
-			g.Go(func() error { p.sendTo(ctx, k); return nil })
+			g.Go(func() error { return p.sendTo(ctx, k) })
 		})
 	}
 	if err := g.Wait(); err != nil {

@@ -27,7 +27,7 @@ func TestNoteIsRead(t *testing.T) {
 			_, err := unseal(chainID, mallory, &kept, fastpay.NoteHash(text))
 			require.Error(w, err)
 		}
-		require.EqualValues(w, 2+3*2, payer.requests.Load(), "two for its own key, two for each note")
+		require.EqualValues(w, 2+1+3, payer.requests.Load(), "two for its own key, one for the payee's, one for each note")
 		require.EqualValues(w, 2+3, payee.requests.Load())
 		payer.pay(strings.Repeat("a", p2p.MaxNoteText+1), Unfit)
 		payer.pay("\xff", Unfit)

@@ -63,13 +63,13 @@ func (p *Post) offerTo(ctx context.Context, k *keeper) error {
 		}
 		rest := max(len(stack)-p2p.MaxNoteItems, 0)
 		offered := stack[rest:]
-		res, answered := p.request(ctx, k, &p2p.NotesRequest{Offered: offered})
+		res, answered := p.requestPaced(ctx, k, &p2p.NotesRequest{Offered: offered})
 		keys, err := p.keysOf(offered, res.Lacking)
 		if err != nil {
 			return err
 		}
 		if len(keys) > 0 {
-			_, answered = p.request(ctx, k, &p2p.NotesRequest{Keys: keys})
+			_, answered = p.requestPaced(ctx, k, &p2p.NotesRequest{Keys: keys})
 		}
 		if !answered {
 			_ = wake.Sleep(ctx, offerRetry) // the loop checks ctx

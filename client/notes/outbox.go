@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
+	lru "github.com/hashicorp/golang-lru/v2"
 )
 
 // Delivery is the delivery status of a note's text. It is empty if there was no text to send.
@@ -31,6 +32,8 @@ const (
 
 const (
 	maxOutgoing = 4096
+	// maxPayeeKeys limits the cached note keys of recent payees. An account's key never changes.
+	maxPayeeKeys = 4096
 	// outgoingLife is how long one run tries to send a text.
 	outgoingLife = time.Hour
 	// keeperWait is how long to wait for silent keepers after others have answered.
@@ -40,7 +43,8 @@ const (
 // outbox holds the pending texts.
 type outbox struct {
 	changed wake.Signal
-	mu      sync.Mutex // guards pending, and the unexported fields of its values
+	keys    *lru.Cache[common.Address, p2p.NoteKey] // verified
+	mu      sync.Mutex                              // guards pending, and the unexported fields of its values
 	pending map[fastpay.ID]*outgoing
 }
 
@@ -59,6 +63,9 @@ type outgoing struct {
 
 func (p *Post) openOutbox() (err error) {
 	p.out.changed = wake.NewSignal()
+	if p.out.keys, err = lru.New[common.Address, p2p.NoteKey](maxPayeeKeys); err != nil {
+		return err
+	}
 	p.out.pending, err = load[outgoing](p.cfg.Store, storekey.ClientNoteLetter)
 	for _, l := range p.out.pending {
 		l.done = make(chan struct{})
@@ -69,9 +76,12 @@ func (p *Post) openOutbox() (err error) {
 // Send queues the text of a payment's note and returns at once. The store's next sync makes it durable. Errors come
 // from the store.
 func (p *Post) Send(tx *fastpay.Tx, text string) error {
+	id, l := tx.ID(), &outgoing{Payer: tx.Sender(), Payee: tx.Recipient(), Text: text, done: make(chan struct{})}
+	if key, known := p.out.keys.Get(l.Payee); known && Fits(text) {
+		l.sealed = p.sealWith([]p2p.NoteKey{key}, id, l) // the text then reaches the keepers together with the payment
+	}
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
-	id := tx.ID()
 	switch {
 	case p.out.pending[id] != nil:
 		return nil
@@ -80,7 +90,6 @@ func (p *Post) Send(tx *fastpay.Tx, text string) error {
 	case len(p.out.pending) >= maxOutgoing:
 		return p.finish(id, Failed)
 	}
-	l := &outgoing{Payer: tx.Sender(), Payee: tx.Recipient(), Text: text, done: make(chan struct{})}
 	if err := save(p.cfg.Store, storekey.ClientNoteLetter, id, l); err != nil {
 		return err
 	}

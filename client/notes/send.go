@@ -9,7 +9,7 @@ import (
 )
 
 // sendTo fetches payees' keys from a keeper and uploads sealed texts to it, until ctx ends.
-func (p *Post) sendTo(ctx context.Context, k *keeper) {
+func (p *Post) sendTo(ctx context.Context, k *keeper) error {
 	p.out.mu.Lock()
 	for id, l := range p.out.pending {
 		if !l.began.IsZero() {
@@ -17,10 +17,10 @@ func (p *Post) sendTo(ctx context.Context, k *keeper) {
 		}
 	}
 	p.out.mu.Unlock()
-	for due := k.outgoing.next(ctx); due != nil; due = k.outgoing.next(ctx) {
+	return k.outgoing.serve(ctx, k.limiter, func(ctx context.Context, due map[fastpay.ID]*outgoing) error {
 		res, answered := p.request(ctx, k, p.out.request(due))
 		if !answered {
-			continue
+			return nil
 		}
 		for id, l := range due {
 			l.sealing.Lock()
@@ -28,7 +28,8 @@ func (p *Post) sendTo(ctx context.Context, k *keeper) {
 			l.sealing.Unlock()
 		}
 		p.out.changed.Notify()
-	}
+		return nil
+	})
 }
 
 // request builds a request that uploads the sealed texts and asks for the keys of the others.
@@ -62,6 +63,7 @@ func (p *Post) sealWith(keys []p2p.NoteKey, id fastpay.ID, l *outgoing) *p2p.Sea
 		logger.Debugw("sealing a note", "tx", id, "error", err)
 		return nil
 	}
+	p.out.keys.Add(l.Payee, keys[i])
 	return sealed
 }
 

@@ -71,8 +71,8 @@ var (
 		ID: "/allegro/cosign/2", Service: "allegro.cosign", MaxRequest: 16 << 10, MaxResponse: 1 << 10,
 		Streams: 1024, PeerStreams: 32, Memory: 32 << 20, PeerMemory: 8 << 20,
 	}
-	// Notes frames fit a message whose lists are all full. A wallet has one request each for offering keys, sending notes
-	// and fetching notes.
+	// Notes frames fit a message whose lists are all full. A wallet has one request for offering keys, and up to six each
+	// for sending and fetching notes.
 	Notes = &Protocol{
 		ID: "/allegro/notes/2", Service: "allegro.notes", MaxRequest: 64 << 10, MaxResponse: 64 << 10,
 		Streams: 1024, PeerStreams: 16, Memory: 32 << 20, PeerMemory: 8 << 20,
