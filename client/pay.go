@@ -45,7 +45,7 @@ var ErrUnknownAccount = walletapi.ErrUnknownAccount
 //
 // If the wallet pays faster than the validators certify, Pay waits for earlier payments. It stops doing so once the validators
 // have certified nothing for three seconds. It then returns [fastpay.NonceSeqTooHigh] if [fastpay.MaxDepth] payments of the
-// account and asset have no QC.
+// account and asset have no QC. The error's text names any code with which validators refuse the oldest of them.
 //
 // The first payment of a run waits until a quorum of validators has reported what the accounts have signed so far,
 // because the store may be an outdated copy, and follows those that are still pending. [ErrRival] means that another

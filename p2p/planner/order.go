@@ -153,23 +153,6 @@ func limitExpiry(b *fastpay.Board, plan *fastpay.Plan) {
 	}
 }
 
-// checkPredecessors returns an error if a pending predecessor of the next payment is REJECTED, so that it can never be
-// certified.
-func checkPredecessors(b *fastpay.Board, prev fastpay.ID) error {
-	for {
-		tx, ok := b.Tx(prev)
-		stage := b.Stage(prev)
-		if !ok || stage.Rank() >= fastpay.StageCertified.Rank() {
-			return nil // a quorum has voted for all earlier payments
-		}
-		if stage == fastpay.StageRejected {
-			return fastpay.Errorf("%w: the validators refused the earlier payment %s: the account can pay again when it expires at %v",
-				fastpay.TemporaryUnavailable, prev, fastpay.ChainTime("until", tx.Envelope().ValidBefore))
-		}
-		prev = tx.Envelope().Prev
-	}
-}
-
 // now returns the median of the chain times that validators report, or this peer's own estimate if there are no reports
 // (section 5). Dishonest validators cannot move it below the block's time, or more than clockSlack above the own
 // estimate.

@@ -244,6 +244,9 @@ func (t *Turn) Decide(ctx context.Context, tx *fastpay.Tx) (promise *fastpay.Pro
 	now := t.now()
 	err = t.withState(ctx, func(l *fastpay.Ledger) (err error) {
 		promise, err = l.Decide(tx, t.planner.snap, now)
+		if errors.Is(err, fastpay.NonceSeqTooHigh) {
+			err = withRefusals(err, t.planner.board, tx.Envelope().Prev)
+		}
 		return err
 	})
 	if err == nil {

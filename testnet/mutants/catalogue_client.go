@@ -20,7 +20,7 @@ var wallets = []mutant{
 	behavior("wallet-rival", "5.4: a wallet stops if another one pays from its account",
 		otherSigners.skip("check", "if id, found :=")),
 	behavior("after-rejected", "5.5: a wallet signs nothing on top of a rejected payment",
-		planner.first("checkPredecessors", "return nil")),
+		file("p2p/planner/predecessors.go").first("checkPredecessors", "return nil")),
 	decision("lane-gap", "5.5: a wallet signs nothing below a payment whose predecessor is missing",
 		ledgerPlan.never("nextSlot", "plan.Seq < g.top()")),
 	behavior("wallet-expiry", "5.6: a wallet's payment expires with its credits",
