@@ -136,6 +136,8 @@ func TestCheckUse(t *testing.T) {
 	if err := c.CheckUse("keystore.password_file"); err == nil {
 		t.Error("an aggregator has no accounts")
 	}
+	c.Node.Role = "clinet"
+	require.ErrorContains(t, c.CheckUse("client.account"), `node.role is "clinet": must be`)
 }
 
 // Keys missing from the file get the role's defaults.

@@ -2,6 +2,7 @@ package home
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -37,7 +38,7 @@ func (c *Config) CheckUse(key string) error {
 	}
 	table, _, _ := strings.Cut(key, ".")
 	if !c.uses(table) {
-		return fmt.Errorf("%s has no effect here: this peer's role is %s", key, c.Node.Role)
+		return cmp.Or(c.Node.check(), fmt.Errorf("%s has no effect here: this peer's role is %s", key, c.Node.Role))
 	}
 	return nil
 }
