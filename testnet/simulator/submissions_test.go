@@ -157,10 +157,18 @@ func (w *world) checkSubmissions() {
 	})
 }
 
+// isCertifiedOrReached reports whether a payment can be certified in the sense of section 4.1: it can have a QC, or a
+// payment that can have one reaches it by prev within one generation and committee.
+func (w *world) isCertifiedOrReached(p *payment) bool {
+	return p.isCertifiable() || slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
+		return next.Prev == p.id && next.Seq == p.Seq+1 && next.Restart == p.Restart && next.CommitteeID == p.CommitteeID && w.isCertifiedOrReached(next)
+	})
+}
+
 // transactionFault returns a rule of section 4.7 that forbids a validator's transaction in ordinary accounts, or "".
 func (w *world) transactionFault(s *submission) string {
 	p := s.payments[0]
-	if !p.isCertifiable() && !p.forged {
+	if !w.isCertifiedOrReached(p) && !p.forged {
 		return "it is not certified"
 	}
 	for _, id := range p.Parents {
