@@ -9,9 +9,10 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
+	"golang.org/x/sync/errgroup"
 )
 
-// StateReader returns a value for [planner.Config.State] that reads many lanes or policies with one request. It returns nil
+// StateReader returns a value for [planner.Config.State] that reads many lanes and policies in one round trip. It returns nil
 // unless chain is a [*tempo.Chain], because the methods of a wrapper must not be bypassed.
 func StateReader(chain planner.Chain) planner.StateReader {
 	if c, ok := chain.(*tempo.Chain); ok {
@@ -22,8 +23,22 @@ func StateReader(chain planner.Chain) planner.StateReader {
 
 type batchedState struct{ chain *tempo.Chain }
 
-// Accounts implements [planner.StateReader].
-func (s batchedState) Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error) {
+// Read implements [planner.StateReader].
+func (s batchedState) Read(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane, transfers []fastpay.Transfer) (accounts []fastpay.Account, refusals []error, err error) {
+	var requests errgroup.Group
+	requests.Go(func() (err error) {
+		accounts, err = s.accounts(ctx, at, c, lanes)
+		return err
+	})
+	requests.Go(func() (err error) {
+		refusals, err = s.refusals(ctx, at, transfers)
+		return err
+	})
+	err = requests.Wait()
+	return accounts, refusals, err
+}
+
+func (s batchedState) accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error) {
 	byToken := make(map[common.Address][]int)
 	for i, lane := range lanes {
 		byToken[lane.Asset] = append(byToken[lane.Asset], i)
@@ -49,8 +64,7 @@ func (s batchedState) Accounts(ctx context.Context, at fastpay.Block, c *fastpay
 	return accounts, nil
 }
 
-// Refusals implements [planner.StateReader].
-func (s batchedState) Refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) ([]error, error) {
+func (s batchedState) refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) ([]error, error) {
 	calls := make([]tempo.TransferCall, len(transfers))
 	for i, t := range transfers {
 		calls[i] = tempo.TransferCall{Token: t.Asset, From: t.Sender, To: t.Recipient}

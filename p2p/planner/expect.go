@@ -13,8 +13,8 @@ import (
 const maxAhead = 256
 
 // Expect announces that the caller is about to plan an order, or to read the account's funds if the order has no payee. A
-// turn that reads the chain node before done is called also reads the state for this order, so that concurrent callers
-// share their requests. It has no effect without [Config.State].
+// turn that reads the chain node before done is called also reads all state for this order, which saves round trips
+// and lets concurrent callers share their requests. It has no effect without [Config.State].
 func (p *Planner) Expect(from common.Address, o Order) (done func()) {
 	if p.cfg.State == nil || !p.lists(o.Asset) {
 		return func() {}
@@ -54,15 +54,11 @@ func (e *expectations) list() []fastpay.Transfer {
 	return slices.Collect(maps.Keys(e.transfers))
 }
 
-// readAhead returns need together with the state that expected orders lack, and those orders. It adds lanes only to a need
-// for lanes, and transfers only to a need for transfers.
+// readAhead returns need together with the state that expected orders lack, and those orders.
 func (t *Turn) readAhead(need *fastpay.NeedError) (all *fastpay.NeedError, orders []fastpay.Transfer) {
-	expected, snap := t.planner.expected.list(), t.planner.snap
-	if len(expected) < 2 { // a single order is normally that of this turn
-		return need, nil
-	}
+	snap := t.planner.snap
 	all = &fastpay.NeedError{Lanes: slices.Clone(need.Lanes), Transfers: slices.Clone(need.Transfers)}
-	for _, order := range expected {
+	for _, order := range t.planner.expected.list() {
 		before := len(all.Lanes) + len(all.Transfers)
 		lanes, transfers := t.stateOf(order)
 		all.Lanes = extend(all.Lanes, len(need.Lanes), lanes, func(l fastpay.Lane) bool {
@@ -77,10 +73,10 @@ func (t *Turn) readAhead(need *fastpay.NeedError) (all *fastpay.NeedError, order
 	return all, orders
 }
 
-// extend appends up to maxAhead unread items to a list that began with needed items. It leaves an empty list empty.
+// extend appends up to maxAhead unread items to a list that began with needed items.
 func extend[T comparable](list []T, needed int, items []T, read func(T) bool) []T {
 	for _, item := range items {
-		if needed > 0 && len(list) < needed+maxAhead && !read(item) && !slices.Contains(list, item) {
+		if len(list) < needed+maxAhead && !read(item) && !slices.Contains(list, item) {
 			list = append(list, item)
 		}
 	}

@@ -1,12 +1,14 @@
 package planner
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"testing"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
@@ -17,21 +19,15 @@ type batchNode struct {
 	unreadable common.Address // fails each request that includes its lane
 }
 
-func (n *batchNode) Accounts(_ context.Context, _ fastpay.Block, _ *fastpay.Committee, lanes []fastpay.Lane) (read []fastpay.Account, _ error) {
-	if len(lanes) > 0 {
-		n.requests = append(n.requests, len(lanes))
-	}
+func (n *batchNode) Read(_ context.Context, _ fastpay.Block, _ *fastpay.Committee, lanes []fastpay.Lane, transfers []fastpay.Transfer) (read []fastpay.Account, _ []error, _ error) {
+	n.requests = append(n.requests, len(lanes))
 	for _, lane := range lanes {
 		if lane.Sender == n.unreadable {
-			return nil, errors.New("the account cannot be read")
+			return nil, nil, errors.New("the account cannot be read")
 		}
 		read = append(read, fastpay.Account{Balance: *uint256.NewInt(100)})
 	}
-	return read, nil
-}
-
-func (*batchNode) Refusals(_ context.Context, _ fastpay.Block, transfers []fastpay.Transfer) ([]error, error) {
-	return make([]error, len(transfers)), nil
+	return read, make([]error, len(transfers)), nil
 }
 
 // expecting returns a turn of a planner that expects to read the funds of the given number of owners.
@@ -59,6 +55,22 @@ func TestExpectedOrdersShareBoundedRequests(t *testing.T) {
 		require.EqualValues(t, 100, funds.Confirmed.Uint64())
 	}
 	require.Equal(t, []int{1 + maxAhead, 9}, node.requests)
+}
+
+func TestFirstPaymentTakesOneRead(t *testing.T) {
+	node := new(batchNode)
+	turn, _ := expecting(t, node, 0)
+	key, err := crypto.ToECDSA(bytes.Repeat([]byte{1}, 32))
+	require.NoError(t, err)
+	from, order := crypto.PubkeyToAddress(key.PublicKey), Order{To: bob, Asset: asset, Amount: *uint256.NewInt(1)}
+	defer turn.planner.Expect(from, order)()
+	env, err := turn.Next(t.Context(), from, order)
+	require.NoError(t, err)
+	tx, err := turn.planner.cfg.Rules.SignTx(env, key)
+	require.NoError(t, err)
+	_, err = turn.Decide(t.Context(), tx)
+	require.NoError(t, err)
+	require.Len(t, node.requests, 1)
 }
 
 func TestUnreadableOrderFailsOnlyItsCaller(t *testing.T) {

@@ -102,8 +102,7 @@ func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
 // read reads state at the pinned block into the snapshot.
 func (t *Turn) read(ctx context.Context, need *fastpay.NeedError) error {
 	p := t.planner
-	at := p.snap.Block()
-	accounts, err := p.state.Accounts(ctx, at, t.committee, need.Lanes)
+	accounts, refusals, err := p.state.Read(ctx, p.snap.Block(), t.committee, need.Lanes, need.Transfers)
 	if err != nil {
 		return err
 	}
@@ -111,23 +110,17 @@ func (t *Turn) read(ctx context.Context, need *fastpay.NeedError) error {
 		p.snap.SetAccount(lane, accounts[i])
 		p.cfg.Replica.Read(func(*fastpay.Board) { p.forgetBelow(lane.ID(), accounts[i].Nonce) })
 	}
-	refusals, err := p.state.Refusals(ctx, at, need.Transfers)
-	if err != nil {
-		return err
-	}
 	for i, transfer := range need.Transfers {
 		p.snap.SetPolicy(transfer, refusals[i])
 	}
 	return nil
 }
 
-// StateReader reads the same state as a [Chain], for any number of lanes or transfers. Its methods are never called
-// concurrently, and return either a result for each argument or an error.
+// StateReader reads the same state as a [Chain], for any number of lanes and transfers at once.
 type StateReader interface {
-	// Accounts reads the lanes of a committee's network.
-	Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error)
-	// Refusals returns why each transfer is forbidden, or nil for those that are allowed.
-	Refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) ([]error, error)
+	// Read returns the account of each lane of a committee's network, and why each transfer is forbidden, or nil if it is
+	// allowed. It is never called concurrently.
+	Read(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane, transfers []fastpay.Transfer) (accounts []fastpay.Account, refusals []error, err error)
 }
 
 // oneByOne implements [StateReader] with separate requests for each lane and transfer.
@@ -136,8 +129,15 @@ type oneByOne struct {
 	exits ExitReader
 }
 
-// Accounts implements [StateReader].
-func (r oneByOne) Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error) {
+// Read implements [StateReader].
+func (r oneByOne) Read(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane, transfers []fastpay.Transfer) (accounts []fastpay.Account, refusals []error, err error) {
+	if accounts, err = r.accounts(ctx, at, c, lanes); err == nil {
+		refusals, err = r.refusals(ctx, at, transfers)
+	}
+	return accounts, refusals, err
+}
+
+func (r oneByOne) accounts(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane) ([]fastpay.Account, error) {
 	accounts := make([]fastpay.Account, len(lanes))
 	for i, lane := range lanes {
 		balance, nonce, last, err := r.chain.AccountAt(ctx, at.Number, at.Hash, lane.Asset, lane.Sender, lane.NonceKey(c))
@@ -154,8 +154,7 @@ func (r oneByOne) Accounts(ctx context.Context, at fastpay.Block, c *fastpay.Com
 	return accounts, nil
 }
 
-// Refusals implements [StateReader].
-func (r oneByOne) Refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) (_ []error, err error) {
+func (r oneByOne) refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) (_ []error, err error) {
 	refusals := make([]error, len(transfers))
 	for i, t := range transfers {
 		if refusals[i], err = r.chain.RefusalAt(ctx, at.Number, at.Hash, t.Asset, t.Sender, t.Recipient); err != nil {
