@@ -81,6 +81,13 @@ test('only the first event that reports a QC causes requests', async (t) => {
   assert.deepEqual([backlog.lookups.length, backlog.lookups.filter((path) => path.includes(unvoted))], [2 * 19, []]);
 });
 
+test('a payment that has been yielded is not requested again', async (t) => {
+  const backlog = await Backlog.of(t, 2 * READ_AHEAD);
+  backlog.events.splice(-1, 0, ...backlog.ids.slice(0, -1).map((id) => eventOf(summaryOf(id, 'INCLUDED'))));
+  assert.deepEqual(await backlog.take(backlog.ids.length), backlog.ids);
+  assert.equal(backlog.lookups.length, 2 * backlog.ids.length);
+});
+
 test('a payment that fails while the consumer is busy is not yielded', async (t) => {
   const backlog = await Backlog.of(t, 3);
   const [first = '', failing = '', last] = backlog.ids;
