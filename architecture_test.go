@@ -67,7 +67,7 @@ func TestOnlyTheOwnersImportALibrary(t *testing.T) {
 
 // Imports point one way: the roles use p2p and tempo and not each other, and testnet and cmd compose the roles.
 func TestFoldersImportOnlyLowerLayers(t *testing.T) {
-	leaves := []string{"internal/fair", "internal/invoice", "internal/memory", "internal/printable", "internal/storekey", "internal/wake"} // import nothing of the module
+	leaves := []string{"internal/fair", "internal/invoice", "internal/memory", "internal/parallel", "internal/printable", "internal/storekey", "internal/wake"} // import nothing of the module
 	mayImport := map[string][]string{
 		"tempo/tx76":         {},
 		"fastpay":            {"tempo/tx76"},
@@ -81,6 +81,7 @@ func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 		"aggregator":         {"aggregator", "internal/httpkit", "fastpay", "p2p", "tempo"},
 		"internal":           {"internal", "aggregator", "client", "fastpay", "p2p", "tempo"},
 		"internal/invoice":   {},
+		"internal/parallel":  {},
 		"internal/printable": {},
 		"internal/storekey":  {},
 		"internal/wake":      {},

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p/internal/task"
+	"github.com/allegro-p2p/allegro/internal/parallel"
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/rlp"
 )
@@ -15,7 +15,7 @@ import (
 // once when several peers send it before the role has stored it. It is safe for concurrent use.
 type verifier struct {
 	*fastpay.Verifier
-	cores task.Pool
+	cores parallel.Pool
 	seed  maphash.Seed
 
 	mu                sync.Mutex
@@ -36,7 +36,7 @@ const maxVerifications = 4096
 
 func newVerifier(rules *fastpay.Rules, held fastpay.Memory) *verifier {
 	return &verifier{
-		Verifier: fastpay.NewVerifier(rules, held), cores: task.NewPool(), seed: maphash.MakeSeed(),
+		Verifier: fastpay.NewVerifier(rules, held), cores: parallel.NewPool(), seed: maphash.MakeSeed(),
 		current: make(map[uint64]*verification), previous: make(map[uint64]*verification),
 	}
 }

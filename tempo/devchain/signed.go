@@ -1,14 +1,11 @@
 package devchain
 
 import (
-	"runtime"
-	"sync"
-	"sync/atomic"
-
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
+	"github.com/allegro-p2p/allegro/internal/parallel"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
@@ -61,17 +58,6 @@ func verify(raw []byte) (*signedTx, error) {
 // verifyAll calls verify for each transaction in parallel, and returns a transaction or an error for each.
 func verifyAll(raws [][]byte, verify func([]byte) (*signedTx, error)) ([]*signedTx, []error) {
 	txs, errs := make([]*signedTx, len(raws)), make([]error, len(raws))
-	var next atomic.Int64
-	work := func() {
-		for i := int(next.Add(1)) - 1; i < len(raws); i = int(next.Add(1)) - 1 {
-			txs[i], errs[i] = verify(raws[i])
-		}
-	}
-	var others sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(raws)) - 1 {
-		others.Go(work)
-	}
-	work()
-	others.Wait()
+	parallel.NewPool().Each(len(raws), func(i int) { txs[i], errs[i] = verify(raws[i]) })
 	return txs, errs
 }

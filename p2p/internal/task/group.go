@@ -1,5 +1,4 @@
-// Package task runs a node's goroutines: a Group ties them to the node's lifetime, and a Pool spreads work over the CPU
-// cores.
+// Package task ties a node's goroutines to the node's lifetime.
 package task
 
 import (

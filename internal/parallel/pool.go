@@ -1,4 +1,5 @@
-package task
+// Package parallel spreads signature work over the CPU cores.
+package parallel
 
 import (
 	"runtime"
@@ -6,12 +7,12 @@ import (
 	"sync/atomic"
 )
 
-// itemsPerCore is the minimum number of items that justifies another core. Verifying a signature takes a few times as
-// long as waking one.
+// itemsPerCore is the minimum number of items that justifies another core. A signature takes a few times as long as
+// waking one.
 const itemsPerCore = 2
 
-// Pool spreads the items of a message over the CPU cores. Each extra goroutine holds one token in the channel, so
-// concurrent callers together start no more goroutines than there are cores.
+// Pool spreads the items of a batch over the CPU cores. Each extra goroutine holds one token in the channel, so concurrent
+// callers together start no more goroutines than there are cores.
 type Pool chan struct{}
 
 // NewPool returns a Pool for GOMAXPROCS cores.
