@@ -12,8 +12,9 @@ import (
 
 // attempt is one submission of a payment to the node.
 type attempt struct {
-	payment  *unsettled
-	promised bool // this validator has decided to vote for it
+	payment   *unsettled
+	committee *fastpay.Committee // of the payment; nil until it is prepared
+	promised  bool               // this validator has decided to vote for it
 	// wave orders the requests of a group. A parent in another lane must reach the node in an earlier wave than this
 	// payment. A predecessor in the same lane need not, because nonces keep the order.
 	wave   int

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/parallel"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
@@ -26,12 +27,13 @@ const (
 // direct is the strategy for payment lanes: each payment is its own transaction, whose gas the sponsor pays.
 type direct struct {
 	*Settler
+	cores    parallel.Pool
 	probing  bool                     // the node refused the whole last group for a reason that affects all payments
 	outflows map[common.Hash]*outflow // by lane, since the newest block
 }
 
 func newDirect(s *Settler) *direct {
-	return &direct{Settler: s, outflows: make(map[common.Hash]*outflow)}
+	return &direct{Settler: s, cores: parallel.NewPool(), outflows: make(map[common.Hash]*outflow)}
 }
 
 func transactionCost(_ *fastpay.Rules, c *fastpay.Committee, e fastpay.Envelope, _ int) *uint256.Int {
@@ -228,23 +230,33 @@ func (h *attempt) blocked() bool {
 }
 
 // signAll adds the sponsor's signature to the payments of a wave, or records why it cannot. It returns the signed ones in
-// the memory of wave.
+// the memory of wave. The fees are reserved in order, and the signatures are then computed on all cores.
 func (d *direct) signAll(ctx context.Context, wave []*attempt, at fastpay.Block) []*attempt {
+	for _, h := range wave {
+		if !h.blocked() {
+			h.start = d.cfg.Now()
+			h.result, h.err = d.prepare(ctx, h, at)
+		}
+	}
+	d.cores.Each(len(wave), func(i int) {
+		if h := wave[i]; h.err == nil {
+			if h.raw, h.err = d.sponsor.sign(h.payment.tx, h.committee); h.err != nil {
+				h.result = "error"
+			}
+		}
+	})
 	signed := wave[:0]
 	for _, h := range wave {
-		if h.blocked() {
-			continue
-		}
-		h.start = d.cfg.Now()
-		if h.result, h.err = d.prepare(ctx, h, at); h.err == nil {
+		if h.err == nil && !h.blocked() {
 			signed = append(signed, h)
-		} else if ctx.Err() == nil {
+		} else if h.result != "" && ctx.Err() == nil { // a blocked attempt has no result of its own
 			d.record(h)
 		}
 	}
 	return signed
 }
 
+// prepare reserves the fee for an attempt. result is the label of a failure.
 func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (result string, err error) {
 	tx := h.payment.tx
 	seat, seated := d.cfg.Seat(tx.CommitteeID())
@@ -255,11 +267,10 @@ func (d *direct) prepare(ctx context.Context, h *attempt, at fastpay.Block) (res
 		d.backOff(h.payment, h)
 		return "skipped", h.voided
 	}
-	chainTx := tx.Transaction(seat.Committee)
-	if err = d.sponsor.sign(ctx, chainTx, tx.Sender(), at); err != nil {
+	h.committee = seat.Committee
+	if err = d.sponsor.reserve(ctx, transactionCost(d.cfg.Rules, h.committee, tx.Envelope(), len(tx.Signature())), at); err != nil {
 		return sponsorResult(err), err
 	}
-	h.raw = chainTx.Encode()
 	return "", nil
 }
 

@@ -12,6 +12,34 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The signatures are computed concurrently, but the fees are reserved and the payments sent in the order of their lane.
+func TestSponsorSignsTheAffordablePaymentsInOrder(t *testing.T) {
+	const affordable = 20
+	s := newSettling(t)
+	txs := s.lane(0, affordable+2)
+	s.certify(txs...)
+	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
+		for _, tx := range txs {
+			b.Pin(tx) // the payer's balance is then not checked
+		}
+	}))
+	first := txs[0].Transaction(s.committee)
+	s.node.fees = affordable * tempo.Fee(first.Gas, &first.MaxFeePerGas).Uint64()
+	require.True(t, s.settle(t.Context(), s.follow()))
+	require.Len(t, s.node.accepted, affordable)
+	for i, sent := range s.node.accepted {
+		require.EqualValues(t, i, sent.Nonce)
+		require.Equal(t, &s.cfg.FeeToken, sent.FeeToken)
+		sponsor, err := sent.SponsorOf(txs[i].Sender())
+		require.NoError(t, err)
+		require.Equal(t, s.sponsor.address, sponsor)
+	}
+	done, _ := s.Submission(txs[affordable].ID())
+	require.Equal(t, Submission{Attempts: 1, Last: s.now, Result: "next_block", Err: errAwaitBlock}, done)
+	_, tried := s.Submission(txs[affordable+1].ID())
+	require.False(t, tried, "its predecessor was not signed")
+}
+
 // A node that gains room during a request accepts payments without their predecessor. It may drop them because of the
 // gap, so they do not count as sent.
 func TestDependentsAreResentWithARefusedPayment(t *testing.T) {

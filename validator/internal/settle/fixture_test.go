@@ -166,12 +166,12 @@ func (s *fixture) metric(name string) (sum float64) {
 
 // fakeNode is a chain node that records transactions and can refuse them.
 type fakeNode struct {
-	fees         uint64   // every account's balance of the fee token
-	err          error    // of every balance read
-	balanceReads int      // successful ones
-	refuse       int      // number of next transactions to refuse
-	reason       error    // of those refusals
-	slots        []uint64 // of the accepted transactions
+	fees         uint64 // every account's balance of the fee token
+	err          error  // of every balance read
+	balanceReads int    // successful ones
+	refuse       int    // number of next transactions to refuse
+	reason       error  // of those refusals
+	accepted     []*tx76.Transaction
 }
 
 func (n *fakeNode) BalanceAt(context.Context, uint64, common.Hash, common.Address, common.Address) (uint256.Int, error) {
@@ -201,14 +201,16 @@ func (n *fakeNode) SendAll(_ context.Context, raws [][]byte) ([]common.Hash, []e
 			errs[i] = err
 			continue
 		}
-		n.slots = append(n.slots, tx.Nonce)
+		n.accepted = append(n.accepted, tx)
 	}
 	return make([]common.Hash, len(raws)), errs
 }
 
 // took returns the slots of the transactions accepted since the last call.
-func (n *fakeNode) took() []uint64 {
-	slots := n.slots
-	n.slots = nil
+func (n *fakeNode) took() (slots []uint64) {
+	for _, tx := range n.accepted {
+		slots = append(slots, tx.Nonce)
+	}
+	n.accepted = nil
 	return slots
 }

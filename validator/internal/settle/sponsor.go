@@ -8,7 +8,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 )
@@ -37,16 +36,15 @@ type sponsor struct {
 	tokenMissing atomic.Bool // the chain does not have the fee token
 }
 
-// sign adds the sponsor's signature to a payer's transaction, after reserving its fee.
-func (s *sponsor) sign(ctx context.Context, tx *tx76.Transaction, sender common.Address, at fastpay.Block) error {
-	if err := s.reserve(ctx, tempo.Fee(tx.Gas, &tx.MaxFeePerGas), at); err != nil {
-		return err
-	}
+// sign returns the encoded transaction of a payment with the sponsor's signature. Reserve its fee first. Unlike the other
+// methods, sign is safe for concurrent use.
+func (s *sponsor) sign(payment *fastpay.Tx, c *fastpay.Committee) ([]byte, error) {
+	tx := payment.Transaction(c)
 	tx.FeeToken = new(s.cfg.FeeToken)
-	if err := tx.SignSponsor(sender, s.cfg.Sponsor); err != nil {
-		return fmt.Errorf("sponsoring: %w", err)
+	if err := tx.SignSponsor(payment.Sender(), s.cfg.Sponsor); err != nil {
+		return nil, fmt.Errorf("sponsoring: %w", err)
 	}
-	return nil
+	return tx.Encode(), nil
 }
 
 // Payer returns the sponsor's account as the sender of its own transactions, with the tip doubled raise times.

@@ -7,54 +7,33 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
 
-// transaction returns a transaction whose sponsor must hold 40,000 units.
-func (w *fixture) transaction(sender int) (*tx76.Transaction, common.Address) {
-	w.t.Helper()
-	tx := w.tx(sender, 0, "").Transaction(w.committee)
-	tx.MaxFeePerGas.SetUint64(40_000_000_000)
-	require.EqualValues(w.t, 1_000_000, tx.Gas)
-	return tx, crypto.PubkeyToAddress(w.key("payer", sender).PublicKey)
-}
-
-// The balance is read once per block, and signed fees are reserved from it. The sponsor counts as empty only if a block
-// shows too low a balance.
-func TestSponsorSignsOnlyAffordablePayments(t *testing.T) {
+// The balance is read once per block, and fees are reserved from it. The sponsor counts as empty only if a block shows too
+// low a balance.
+func TestSponsorReservesOnlyAffordableFees(t *testing.T) {
 	w := newFixture(t, fastpay.PaymentLane)
 	s, cfg := w.sponsor, &w.cfg
-	sign := func(number uint64) error {
-		tx, sender := w.transaction(0)
-		err := s.sign(t.Context(), tx, sender, at(number))
-		if err == nil {
-			payer, rerr := tx.SponsorOf(sender)
-			require.NoError(t, rerr)
-			require.Equal(t, s.address, payer)
-			require.Equal(t, &cfg.FeeToken, tx.FeeToken)
-		}
-		return err
-	}
+	reserve := func(number uint64) error { return s.reserve(t.Context(), uint256.NewInt(40_000), at(number)) }
 	w.node.fees = 80_000
-	require.NoError(t, sign(1))
-	require.NoError(t, sign(1))
-	require.ErrorIs(t, sign(1), errAwaitBlock)
+	require.NoError(t, reserve(1))
+	require.NoError(t, reserve(1))
+	require.ErrorIs(t, reserve(1), errAwaitBlock)
 	require.Equal(t, 1, w.node.balanceReads)
 	require.Nil(t, s.needs)
-	require.NoError(t, sign(2))
+	require.NoError(t, reserve(2))
 
 	w.node.fees = 39_999
-	err := sign(3)
+	err := reserve(3)
 	require.ErrorIs(t, err, errSponsorEmpty)
 	for _, part := range []string{
 		s.address.Hex(), cfg.FeeToken.Hex(), "holds 39999 units", "at block 3", "needs 40000",
 	} {
 		require.ErrorContains(t, err, part)
 	}
-	require.ErrorIs(t, sign(3), errSponsorEmpty, "again, without a read")
+	require.ErrorIs(t, reserve(3), errSponsorEmpty, "again, without a read")
 	require.Equal(t, 3, w.node.balanceReads)
 	require.Equal(t, 1.0, w.metric("allegro_settle_sponsor_dry"))
 	require.Equal(t, 39_999.0, w.metric("allegro_settle_sponsor_balance_units"))
@@ -65,10 +44,10 @@ func TestSponsorSignsOnlyAffordablePayments(t *testing.T) {
 	require.Zero(t, w.metric("allegro_settle_sponsor_dry"))
 
 	w.node.err = tempo.ErrUnreachable
-	require.ErrorIs(t, sign(5), tempo.ErrUnreachable)
+	require.ErrorIs(t, reserve(5), tempo.ErrUnreachable)
 	require.Nil(t, s.needs, "nothing is known")
 	w.node.err = nil
-	require.NoError(t, sign(5))
+	require.NoError(t, reserve(5))
 }
 
 // A refill is noticed at the next block, even without payments.
