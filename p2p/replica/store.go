@@ -136,8 +136,14 @@ func (s *Store) openDatabase(dir string, fs vfs.FS) (*pebble.DB, error) {
 		// Pebble deducts its memory tables, usually two, from the cache. The rest holds the indexes and filters, which every
 		// lookup would otherwise read from the files.
 		CacheSize: 64 << 20,
-		// Most lookups of a new payment find nothing. The other levels inherit the filter.
-		Levels: [7]pebble.LevelOptions{{FilterPolicy: bloom.FilterPolicy(10)}},
+		// The other levels inherit these options.
+		Levels: [7]pebble.LevelOptions{{
+			// Most lookups of a new payment find nothing.
+			FilterPolicy: bloom.FilterPolicy(10),
+			// Each block is compressed separately. Adjacent payments share signatures and Merkle paths, but Pebble's
+			// default of 4 KiB holds only a few of them.
+			BlockSize: 32 << 10,
+		}},
 	}
 	options.Experimental.SpanPolicyFunc = splitByPrefix
 	db, err := pebble.Open(dir, options)
