@@ -44,7 +44,7 @@ const (
 	lookupTimeout = 3 * time.Second
 	// rateWait is the pause after a peer has rate-limited a request.
 	rateWait = time.Second
-	// hedgeDelay is how long to wait for one peer before also querying the next.
+	// hedgeDelay is how long to wait for a slow peer if others can answer instead.
 	hedgeDelay = 300 * time.Millisecond
 	// missingDelay gives gossip time to deliver a payment whose vote arrived first, if this node is in a mesh for
 	// payments. It is also the minimum time between scans for missing payments.
@@ -204,21 +204,6 @@ func (r *Replica) fetchIDs(ctx context.Context, network Network, peer p2p.PeerIn
 	return nil
 }
 
-// Refresh fetches payments and their votes from every connected validator, even if the replica already has the
-// payments. A payer or payee that waits for a quorum thus does not depend on gossip.
-func (r *Replica) Refresh(ctx context.Context, network Network, ids []fastpay.ID) error {
-	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
-		return r.fetchIDs(ctx, network, peer, kindIDs, ids)
-	})
-}
-
-// FetchLane fetches a lane's payments from every connected validator, starting at a slot.
-func (r *Replica) FetchLane(ctx context.Context, network Network, lane common.Hash, from uint64) error {
-	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
-		return r.fetchLane(ctx, network, peer, lane, from)
-	})
-}
-
 func (r *Replica) fetchLane(ctx context.Context, network Network, peer p2p.PeerInfo, lane common.Hash, from uint64) error {
 	req := p2p.SyncRequest{Kind: p2p.SyncLane, Lane: lane, FromSeq: from, Limit: p2p.MaxSyncItems}
 	for range maxLanePages {
@@ -232,28 +217,8 @@ func (r *Replica) fetchLane(ctx context.Context, network Network, peer p2p.PeerI
 	return nil
 }
 
-// FetchAccount fetches an account's newest payments from every connected validator. A wallet that seems to lack funds
-// may only have missed an incoming payment.
-func (r *Replica) FetchAccount(ctx context.Context, network Network, account common.Address) error {
-	return eachValidator(ctx, network, func(ctx context.Context, peer p2p.PeerInfo) error {
-		req := p2p.SyncRequest{Kind: p2p.SyncAccount, Account: account, Limit: p2p.MaxSyncItems}
-		_, err := r.fetch(ctx, network, peer, kindAccount, req)
-		return err
-	})
-}
-
 func greetedValidators(network Network) []p2p.PeerInfo {
 	return slices.DeleteFunc(Greeted(network), func(p p2p.PeerInfo) bool { return p.Member == nil })
-}
-
-// eachValidator calls ask for all connected validators, and waits until every call has returned or timed out.
-func eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
-	validators := greetedValidators(network)
-	return errors.Join(parallel(len(validators), func(i int) error {
-		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-		defer cancel()
-		return ask(ctx, validators[i])
-	})...)
 }
 
 // parallel calls f with 0 to n-1, at most maxParallel at a time, and returns the results in that order.

@@ -487,26 +487,6 @@ func TestLaneIsFetchedToItsEnd(t *testing.T) {
 	})
 }
 
-// A wallet that has missed all updates fetches its account's payments with their QCs.
-func TestAccountIsFetchedWithItsQCs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		source, r := w.replica(nil), w.replica(nil)
-		paid, other := w.tx(0, 0, ""), w.tx(1, 0, "")
-		add(t, source, paid, other)
-		require.NoError(t, source.Update(func(b *fastpay.Board) { _ = b.AddQC(w.qc(paid)) }))
-		n := newFakeNet()
-		n.join("source", w.key(0), serve(source))
-		require.NoError(t, r.FetchAccount(t.Context(), n, paid.Sender()))
-		r.Read(func(b *fastpay.Board) {
-			_, certified := b.QC(paid.ID())
-			require.True(t, certified)
-			_, known := b.Tx(other.ID())
-			require.Equal(t, other.Recipient() == paid.Sender(), known)
-		})
-	})
-}
-
 // A rejection in a sync response is recorded only if the peer is a validator.
 func TestRefusalsCountFromMembersOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
