@@ -128,6 +128,7 @@ func New(cfg Config) (*Aggregator, error) {
 	if err != nil {
 		return nil, fmt.Errorf("aggregator: %w", err)
 	}
+	a.Replica().SetArchive(a.archive)
 	if err := a.assembly.Connect(cfg.Node, a.Replica(), &archive.Responder{Replica: a.Replica(), Archive: a.archive}); err != nil {
 		return nil, err
 	}

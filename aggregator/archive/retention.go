@@ -64,6 +64,32 @@ func (a *Archive) retain() (more bool, err error) {
 	return more, c.run()
 }
 
+// HasFinal implements [replica.Archive].
+func (a *Archive) HasFinal(id fastpay.ID) (bool, error) {
+	a.visible.RLock()
+	defer a.visible.RUnlock()
+	if entry, err := a.get(keyOf(storekey.AggregatorEntry, id)); entry == nil || err != nil {
+		return false, err
+	}
+	open, err := a.get(keyOf(storekey.AggregatorOpen, id))
+	return open == nil && err == nil, err
+}
+
+// MaxAge implements [replica.Archive]. Once the archive has half of its maximum size, it may have pruned for room, and the age
+// of its oldest final payment is a limit too.
+func (a *Archive) MaxAge() (age time.Duration, err error) {
+	a.visible.RLock()
+	defer a.visible.RUnlock()
+	if a.state.Bytes < a.cfg.Retention.Bytes/2 {
+		return a.cfg.Retention.Time, nil
+	}
+	err = a.cfg.Store.Range([]byte{storekey.AggregatorFinal}, []byte{storekey.AggregatorFinal + 1}, false, func(key, _ []byte) (bool, error) {
+		age = a.cfg.Now().Sub(fromMicros(binary.BigEndian.Uint64(key[1:9])))
+		return false, nil
+	})
+	return min(age, a.cfg.Retention.Time), err
+}
+
 // drop deletes a payment. If the Board still has it, drop leaves a marker so that it is not archived again as a new
 // payment.
 func (c *commit) drop(id fastpay.ID, reason string) error {

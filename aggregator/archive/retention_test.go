@@ -133,3 +133,42 @@ func TestUncertifiedPaymentsAreBounded(t *testing.T) {
 		require.True(t, r.has(kept))
 	})
 }
+
+func TestHasFinalIgnoresOpenPayments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.start()
+		defer r.stop()
+		open, final, unknown := w.tx(0), w.tx(1), w.tx(2)
+		r.pay(open, final)
+		r.certify(open, final)
+		r.block(2, 2, final)
+		for tx, want := range map[*fastpay.Tx]bool{open: false, final: true, unknown: false} {
+			has, err := r.HasFinal(tx.ID())
+			require.NoError(t, err)
+			require.Equal(t, want, has)
+		}
+	})
+}
+
+func TestMaxAgeIsThatOfTheOldestPaymentOnceRoomIsScarce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		r, tx := w.start(), w.tx(0)
+		r.pay(tx)
+		r.certify(tx)
+		r.block(2, 2, tx)
+		time.Sleep(time.Hour)
+		age, err := r.MaxAge()
+		require.NoError(t, err)
+		require.Equal(t, w.retention.Time, age)
+		w.retention.Bytes = uint64(r.metric("allegro_archive_bytes"))
+		r.stop()
+
+		r = w.start()
+		defer r.stop()
+		age, err = r.MaxAge()
+		require.NoError(t, err)
+		require.Equal(t, time.Hour, age.Round(time.Second))
+	})
+}

@@ -85,7 +85,11 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 		if err != nil {
 			return nil, err
 		}
-		if err := r.fetchIDs(ctx, network, peer, kind, r.outdated(resp.Names)); err != nil {
+		ids, final := r.outdated(resp.Names)
+		if err := r.fetchUnarchived(ctx, network, peer, kind, final); err != nil {
+			return nil, err
+		}
+		if err := r.fetchIDs(ctx, network, peer, kind, ids); err != nil {
 			return nil, err
 		}
 		if !resp.More || bytes.Equal(resp.Next, req.Cursor) {
@@ -97,22 +101,23 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 }
 
 // outdated returns the payments for which the peer has more than this replica. A validator also fetches open payments
-// for which it does not hold its own vote, because its store may have been rolled back.
-func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID) {
+// for which it does not hold its own vote, because its store may have been rolled back. The final payments that a full
+// Board lacks are returned separately, because it may have evicted them.
+func (r *Replica) outdated(names []p2p.SyncName) (ids, final []fastpay.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, name := range names {
 		item, held := r.board.Item(name.ID)
 		switch {
 		case !held && name.State&p2p.SyncFinal != 0 && r.board.Full():
-			// The Board has evicted it, or would do so.
+			final = append(final, name.ID)
 		case !held, name.State&p2p.SyncCertified != 0 && !item.Proved():
 			ids = append(ids, name.ID)
 		case name.State&p2p.SyncFinal == 0 && !item.Final() && !r.votedFor(item):
 			ids = append(ids, name.ID)
 		}
 	}
-	return ids
+	return ids, final
 }
 
 // votedFor reports whether the Board holds this peer's vote for a payment, or this peer is not in the payment's

@@ -93,6 +93,7 @@ type Replica struct {
 
 	mu       sync.Mutex // guards the fields below
 	board    *fastpay.Board
+	archive  Archive            // nil at a validator, and without a store
 	promises []*fastpay.Promise // from earlier runs, until TakePromises is called
 	awaiting []fastpay.Item     // certified payments whose next block has not been seen
 	backlog  backlog

@@ -24,6 +24,7 @@ func (r *Replica) Watch(accounts ...common.Address) {
 	var err error
 	if r.history == nil {
 		r.history, err = openHistory(r.cfg.Store)
+		r.archive = r.history
 	}
 	if err = errors.Join(err, r.history.watch(r, accounts)); err != nil {
 		r.failLocked(err)

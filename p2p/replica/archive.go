@@ -1,0 +1,80 @@
+package replica
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+)
+
+// Archive stores the final payments that a Board evicts. Its methods must be safe for concurrent use.
+type Archive interface {
+	// HasFinal reports whether the archive holds a payment that is final.
+	HasFinal(id fastpay.ID) (bool, error)
+	// MaxAge returns the age beyond which the archive has pruned payments or would prune them.
+	MaxAge() (time.Duration, error)
+}
+
+// SetArchive makes catch-ups fetch the final payments that an archive lacks. Without one, a full Board fetches no final
+// payments. A wallet's history is its archive: see [Replica.Watch].
+func (r *Replica) SetArchive(a Archive) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.archive = a
+}
+
+// fetchUnarchived fetches those of some final payments that the archive lacks, such as the ones of an outage. It does not
+// import the history of a wallet, which may be older than the chain node's receipts.
+func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, final []fastpay.ID) error {
+	r.mu.Lock()
+	archive, now := r.archive, chainTime(r.board.Finalized().Time)
+	r.mu.Unlock()
+	if archive == nil || peer.Role == p2p.RoleClient {
+		return nil
+	}
+	var ids []fastpay.ID
+	for _, id := range final {
+		if has, err := archive.HasFinal(id); err != nil {
+			return err
+		} else if !has {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	maxAge, err := archive.MaxAge()
+	if err != nil {
+		return err
+	}
+	// A name does not show a payment's age, so the pruned ones are removed from the responses.
+	pruned := func(item p2p.SyncItem) bool {
+		return now.Sub(time.UnixMicro(int64(r.estimatedCreation(item.Tx)))) > maxAge
+	}
+	return r.fetchIDs(ctx, filteredNetwork{network, pruned}, peer, kind, ids)
+}
+
+// filteredNetwork removes items from the responses of a Network.
+type filteredNetwork struct {
+	Network
+	remove func(p2p.SyncItem) bool
+}
+
+// Sync implements [Network].
+func (n filteredNetwork) Sync(ctx context.Context, peer p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
+	resp, err := n.Network.Sync(ctx, peer, req)
+	resp.Items = slices.DeleteFunc(resp.Items, n.remove)
+	return resp, err
+}
+
+// HasFinal implements [Archive] for payments that are not on the Board. It does not require the replica's lock.
+func (p *history) HasFinal(id fastpay.ID) (bool, error) {
+	position, err := p.positionOf(id)
+	return position != 0, err
+}
+
+// MaxAge implements [Archive]. The history is permanent.
+func (p *history) MaxAge() (time.Duration, error) { return math.MaxInt64, nil }

@@ -1,0 +1,89 @@
+package replica_test
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/replica"
+	"github.com/stretchr/testify/require"
+)
+
+// settled adds a new payment that the next block settles.
+func (a *wallet) settled(payer int) *fastpay.Tx {
+	tx := a.pay(payer, 0)
+	a.block(tx)
+	return tx
+}
+
+// requestedIDs returns the payments that were requested by id.
+func requestedIDs(n *fakeNet) (ids []fastpay.ID) {
+	for _, req := range n.requests("") {
+		ids = append(ids, req.IDs...)
+	}
+	return ids
+}
+
+func TestFullWalletFetchesTheFinalPaymentsThatItsHistoryLacks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, shop := newWallet(w, fastpay.DefaultBoardLimits()), forgetfulWallet(w)
+		defer func() { require.NoError(t, errors.Join(source.store.Close(), shop.store.Close())) }()
+		evicted, missed := source.settled(0), source.settled(1)
+		require.NoError(t, shop.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(w.qc(evicted))) }))
+		shop.block(evicted)
+		shop.block()
+		require.NoError(t, shop.Save())
+		held, _ := holds(shop.Replica, evicted)
+		require.False(t, held)
+
+		require.NoError(t, shop.CatchUp(t.Context(), n, n.join("validator", w.key(0), serve(source.Replica))))
+		require.Equal(t, []fastpay.ID{missed.ID()}, requestedIDs(n))
+		_, certified := holds(shop.Replica, missed)
+		require.True(t, certified)
+	})
+}
+
+// emptyArchive has no payments, and would keep them for an hour.
+type emptyArchive struct{}
+
+func (emptyArchive) HasFinal(fastpay.ID) (bool, error) { return false, nil }
+func (emptyArchive) MaxAge() (time.Duration, error)    { return time.Hour, nil }
+
+func TestFullPeerStoresOnlyTheFinalPaymentsThatItsArchiveKeeps(t *testing.T) {
+	for name, tc := range map[string]struct {
+		archive replica.Archive
+		from    p2p.Role
+		stored  bool
+	}{
+		"from a validator":   {emptyArchive{}, p2p.RoleValidator, true},
+		"from a wallet":      {emptyArchive{}, p2p.RoleClient, false},
+		"without an archive": {nil, p2p.RoleValidator, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, n := newWorld(t), newFakeNet()
+				source := newWallet(w, fastpay.DefaultBoardLimits())
+				defer func() { require.NoError(t, source.store.Close()) }()
+				pruned := source.settled(0)
+				time.Sleep(2 * time.Hour)
+				missed := source.settled(1)
+				r := w.replica(func(cfg *replica.Config) { cfg.Limits.Settled = 0 })
+				r.SetArchive(tc.archive)
+				now := fastpay.Block{Number: 9, Time: uint64(time.Now().Unix())}
+				r.Advance(fastpay.ChainView{Latest: now, Finalized: now}, time.Now())
+
+				peer := n.join("source", nil, serve(source.Replica))
+				peer.Role = tc.from
+				require.NoError(t, r.CatchUp(t.Context(), n, peer))
+				held, _ := holds(r, missed)
+				require.Equal(t, tc.stored, held)
+				held, _ = holds(r, pruned)
+				require.False(t, held)
+			})
+		})
+	}
+}
