@@ -146,6 +146,7 @@ func (a *Archive) Run(ctx context.Context) error {
 		}
 		if err != nil {
 			a.fail(err)
+			a.cfg.Source.Read(func(b *fastpay.Board) { b.RetainFrom(0) })
 			<-ctx.Done()
 			return ctx.Err()
 		}
@@ -212,8 +213,12 @@ func (a *Archive) step() (more bool, err error) {
 		return false, err
 	}
 	a.archivedVersion, a.unarchived = changes.UpTo, a.unarchived[n:]
+	a.cfg.Source.Read(a.retainUnarchived)
 	return changes.More || len(a.unarchived) > 0, nil
 }
+
+// retainUnarchived keeps the Board from evicting a payment whose last change is not archived yet.
+func (a *Archive) retainUnarchived(b *fastpay.Board) { b.RetainFrom(a.archivedVersion + 1) }
 
 // commit is a set of changes that become durable and visible together.
 type commit struct {

@@ -148,3 +148,22 @@ func TestReorganisationIsShown(t *testing.T) {
 		require.False(t, ok)
 	})
 }
+
+func TestPaymentIsNotEvictedBeforeItIsArchived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.limits.Settled, w.delay = 0, time.Minute
+		r, tx := w.start(), w.tx(0)
+		defer r.stop()
+		r.pay(tx)
+		r.certify(tx)
+		r.block(2, 2, tx)
+		r.block(3, 3)
+		time.Sleep(w.delay)
+		synctest.Wait()
+		require.Equal(t, fastpay.StageFinalized, r.record(tx).Stage)
+		r.block(4, 4)
+		_, held := r.board.Tx(tx.ID())
+		require.False(t, held, "it is evicted once it is archived")
+	})
+}

@@ -53,6 +53,7 @@ func (a *Archive) restore() error {
 		}
 		b.ApplyChain(fastpay.ChainView{Finalized: a.state.Finalized})
 		a.archivedVersion = b.Version()
+		a.retainUnarchived(b)
 	})
 }
 

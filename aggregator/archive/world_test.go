@@ -33,6 +33,7 @@ type world struct {
 	retention archive.Retention
 	disk      vfs.FS
 	now       func() time.Time
+	delay     time.Duration // before the archive runs
 }
 
 var asset = common.HexToAddress("0x20c0000000000000000000000000000000000001")
@@ -143,7 +144,10 @@ func (w *world) start() *run {
 	require.NoError(w.t, err)
 	ctx, cancel := context.WithCancel(w.t.Context())
 	r.cancel = cancel
-	go func() { r.done <- r.Run(ctx) }()
+	go func(delay time.Duration) {
+		time.Sleep(delay)
+		r.done <- r.Run(ctx)
+	}(w.delay)
 	w.t.Cleanup(func() { // a failed test may not have stopped the run
 		if !r.ended {
 			r.stop()
