@@ -201,7 +201,7 @@ func (c *Client) run(ctx context.Context) error {
 		func(ctx context.Context) error { return c.notes.Run(ctx, c.node) },
 	)
 	if c.transfers != nil {
-		tasks = append(tasks, c.transfers.run)
+		tasks = append(tasks, c.transfers.run, c.runArchiveFetch)
 	}
 	if c.cfg.Deliverer != nil {
 		tasks = append(tasks, func(ctx context.Context) error { return c.orders.Deliver(ctx, c.cfg.Deliverer) })

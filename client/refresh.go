@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
 )
 
@@ -87,4 +88,21 @@ func votesIrrelevant(b *fastpay.Board, id fastpay.ID) bool {
 	}
 	_, held := b.Tx(id)
 	return !held || stage.BadEnd()
+}
+
+// archiveInterval is how often the client requests the payments that it knows only from the chain. Their transfers wait for
+// 30 seconds.
+const archiveInterval = 2 * time.Second
+
+// runArchiveFetch fetches such payments from aggregators. After a long outage, the validators no longer have them.
+func (c *Client) runArchiveFetch(ctx context.Context) error {
+	for wake.Sleep(ctx, archiveInterval) == nil {
+		if c.replica.Behind() {
+			continue // the catch-up may be fetching them
+		}
+		if err := c.replica.FetchArchived(ctx, c.node, c.orders.AwaitedPayments()); err != nil && ctx.Err() == nil {
+			logger.Debugw("fetching archived payments failed", "error", err)
+		}
+	}
+	return ctx.Err()
 }

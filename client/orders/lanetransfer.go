@@ -108,6 +108,19 @@ func (t *batch) awaitPayment(r Received) error {
 	return t.write.putReceived(awaitingKey(&r), &r)
 }
 
+// AwaitedPayments returns the ids of the payments whose transfers are on the chain and not booked yet, the oldest first. The
+// caller should fetch those that the replica lacks, because only a payment has its note and its QC.
+func (b *Book) AwaitedPayments() (ids []fastpay.ID) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for i := range b.awaiting {
+		if l := &b.awaiting[i]; !l.BelowMinimum {
+			ids = append(ids, l.Memo)
+		}
+	}
+	return ids
+}
+
 // decideAwaiting checks all waiting transfers. The caller holds mu.
 func (b *Book) decideAwaiting() error {
 	t := b.newBatch()

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"time"
@@ -55,6 +56,23 @@ func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p
 		return now.Sub(time.UnixMicro(int64(r.estimatedCreation(item.Tx)))) > maxAge
 	}
 	return r.fetchIDs(ctx, filteredNetwork{network, pruned}, peer, kind, ids)
+}
+
+// FetchArchived requests the payments that the Board lacks from one connected aggregator after another. Aggregators keep
+// final payments for much longer than validators, but a catch-up lists only the recent ones.
+func (r *Replica) FetchArchived(ctx context.Context, network Network, ids []fastpay.ID) error {
+	var errs []error
+	for part := range slices.Chunk(ids, p2p.MaxSyncItems) {
+		aggregators := slices.DeleteFunc(Greeted(network), func(p p2p.PeerInfo) bool { return p.Role != p2p.RoleAggregator })
+		_, err := r.fetchInTurn(ctx, network, aggregators, kindIDs, func() (lack fastpay.Lack) {
+			r.Read(func(b *fastpay.Board) {
+				lack.IDs = slices.DeleteFunc(slices.Clone(part), func(id fastpay.ID) bool { _, held := b.Tx(id); return held })
+			})
+			return lack
+		})
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
 }
 
 // filteredNetwork removes items from the responses of a Network.
