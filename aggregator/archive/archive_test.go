@@ -167,3 +167,25 @@ func TestPaymentIsNotEvictedBeforeItIsArchived(t *testing.T) {
 		require.False(t, held, "it is evicted once it is archived")
 	})
 }
+
+// Anyone can send a payment again, without its votes, after the Board has evicted it.
+func TestRepeatedPaymentKeepsItsVotes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.limits.Settled = 0
+		r, tx := w.start(), w.tx(0)
+		r.pay(tx)
+		r.certify(tx)
+		r.block(2, 2, tx)
+		r.block(3, 3)
+		before := snapshotOf(r.record(tx))
+		time.Sleep(time.Second)
+		r.pay(tx)
+		r.vote(1, tx)
+		r.stop()
+
+		r = w.start()
+		defer r.stop()
+		require.Equal(t, before, snapshotOf(r.record(tx)))
+	})
+}

@@ -36,6 +36,7 @@ func merge(old *entry, now replica.Record, at time.Time) *entry {
 		if was := &old.record; was.Final || was.Outcome != nil && now.Outcome == nil && now.Unread {
 			e.record.Stage, e.record.Final, e.record.Outcome, e.record.Evidence = was.Stage, was.Final, was.Outcome, was.Evidence
 		}
+		e.record.Certificates = mergeVotes(old.record.Certificates, now.Certificates)
 		if old.record.QC != nil {
 			e.record.QC = old.record.QC // any QC would do, but clients have already seen this one
 		}
@@ -45,6 +46,14 @@ func merge(old *entry, now replica.Record, at time.Time) *entry {
 	}
 	e.record.Timeline = mergeTimelines(known, now.Timeline, e.record.Stage)
 	return e
+}
+
+// mergeVotes returns one vote of each signer, in signer order. The Board lacks the known votes if it has evicted the payment
+// and received it again.
+func mergeVotes(known, now []*fastpay.Certificate) []*fastpay.Certificate {
+	votes := slices.Concat(now, known)
+	slices.SortStableFunc(votes, func(a, b *fastpay.Certificate) int { return a.Signer() - b.Signer() })
+	return slices.CompactFunc(votes, func(a, b *fastpay.Certificate) bool { return a.Signer() == b.Signer() })
 }
 
 // mergeTimelines adds this run's events to those of earlier runs. The first occurrence of an event is kept, with the
