@@ -25,13 +25,18 @@ func forgetfulWallet(w *world) *wallet {
 	return newWallet(w, limits)
 }
 
+// dropPages deletes the saved pages, as a compaction does with evicted payments.
+func (a *wallet) dropPages() {
+	pages := a.store.NewWrite()
+	require.NoError(a.w.t, pages.DeleteRange([]byte{storekey.PeerPage}, []byte{storekey.PeerPage + 1}))
+	require.NoError(a.w.t, a.store.Commit(pages, true))
+}
+
 // afterCompaction restarts a wallet whose Board is empty without its pages, and calls f with a snapshot of one lane.
 func (a *wallet) afterCompaction(lane fastpay.Lane, account fastpay.Account, f func(*fastpay.Ledger, *fastpay.Snapshot)) {
 	a.block() // evicts
 	require.NoError(a.w.t, a.Save())
-	pages := a.store.NewWrite()
-	require.NoError(a.w.t, pages.DeleteRange([]byte{storekey.PeerPage}, []byte{storekey.PeerPage + 1}))
-	require.NoError(a.w.t, a.store.Commit(pages, true))
+	a.dropPages()
 	a.Read(func(b *fastpay.Board) { require.Zero(a.w.t, b.Len()) })
 	a.restart(true)
 	a.block()

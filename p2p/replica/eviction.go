@@ -98,6 +98,9 @@ func (p *history) saveEvicted(w *Write, left []eviction) error {
 			if l.entry == nil {
 				return fmt.Errorf("store is damaged: payment %s has no history entry", l.Tx().ID())
 			}
+			if l.entry.Evicted != nil {
+				continue // it has been evicted before, and may have returned without its votes
+			}
 		}
 		l.entry.Evicted = l.evidence(log)
 		log = l.entry.Evicted.Log

@@ -221,7 +221,7 @@ func (p *history) restore(r *Replica, i fastpay.Item, t *stepLog) {
 	}
 	switch {
 	case e == nil:
-	case e.Evicted != nil && !i.Final():
+	case e.Evicted != nil && (!i.Final() || !i.Proved()):
 		t.archived = true // a peer has sent the payment again after its eviction
 	default:
 		t.position = position

@@ -503,3 +503,40 @@ func TestWalletListsAStrangersPaymentOnceItHasAVote(t *testing.T) {
 		require.NoError(t, shop.store.Close())
 	})
 }
+
+// A peer sends an evicted payment again, without its votes. It is final at once, because a pending payment has kept the last
+// outcome of its lane on the Board.
+func TestRepeatedPaymentKeepsItsQCInTheHistory(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			a := forgetfulWallet(newWorld(t))
+			defer func() { require.NoError(t, a.store.Close()) }()
+			tx := a.pay(1, 0)
+			a.pay(1, 1)
+			a.block(tx)
+			a.block()
+			require.NoError(t, a.Save())
+			if restart {
+				a.dropPages()
+			}
+			check := func(onBoard bool) {
+				t.Helper()
+				require.NoError(t, a.Save())
+				_, held := a.Tx(tx.ID())
+				require.Equal(t, onBoard, held)
+				rec, _ := a.Record(tx.ID())
+				require.Equal(t, fastpay.StageFinalized, rec.Stage)
+				require.NotNil(t, rec.QC)
+			}
+			check(false)
+			add(t, a.Replica, tx)
+			if restart {
+				a.restart(false)
+			}
+			check(true)
+			a.block()
+			a.block()
+			check(false)
+		})
+	}
+}

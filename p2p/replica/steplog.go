@@ -27,7 +27,7 @@ type stepLog struct {
 	unsaved   bool // it has changed since it was written to the history
 	indexed   bool // its position has been written to the history
 	returned  bool // it was evicted and added again
-	archived  bool // it has returned, and only the history has its final outcome
+	archived  bool // it has returned without its final outcome or its QC, so the history describes it
 }
 
 // tick is a time in microseconds. It counts up from 1 at the start of this run, and down from -1 before that. 0 means
