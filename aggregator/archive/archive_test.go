@@ -189,3 +189,29 @@ func TestRepeatedPaymentKeepsItsVotes(t *testing.T) {
 		require.Equal(t, before, snapshotOf(r.record(tx)))
 	})
 }
+
+func TestHasFinal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.start()
+		open, certified, uncertified, unknown := w.tx(0), w.tx(1), w.tx(2), w.tx(3)
+		r.pay(open, certified, uncertified)
+		r.certify(open, certified)
+		r.block(2, 2, certified, uncertified)
+		check := func() {
+			t.Helper()
+			for tx, want := range map[*fastpay.Tx][2]bool{open: {}, certified: {true, true}, uncertified: {true, false}, unknown: {}} {
+				for i, withQC := range []bool{false, true} {
+					has, err := r.HasFinal(tx.ID(), withQC)
+					require.NoError(t, err)
+					require.Equal(t, want[i], has)
+				}
+			}
+		}
+		check()
+		r.stop()
+		r = w.start() // with an empty cache
+		defer r.stop()
+		check()
+	})
+}

@@ -59,6 +59,20 @@ func (a *Archive) Record(id fastpay.ID) (replica.Record, bool, error) {
 	return r, ok, nil
 }
 
+// HasFinal implements [replica.Archive].
+func (a *Archive) HasFinal(id fastpay.ID, withQC bool) (bool, error) {
+	a.visible.RLock()
+	defer a.visible.RUnlock()
+	switch f, err := a.find(id); {
+	case f == nil:
+		return false, err
+	case f.entry != nil:
+		return f.entry.record.Final && (!withQC || f.entry.record.QC != nil), nil
+	default:
+		return f.stored.Final && (!withQC || len(f.stored.QC) > 0), nil
+	}
+}
+
 // Resolve returns the tx id for a hash, which is either a tx id or the hash of the chain transaction that executed a
 // payment. Errors come from the store.
 func (a *Archive) Resolve(hash common.Hash) (fastpay.ID, bool, error) {

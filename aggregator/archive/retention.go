@@ -64,17 +64,6 @@ func (a *Archive) retain() (more bool, err error) {
 	return more, c.run()
 }
 
-// HasFinal implements [replica.Archive].
-func (a *Archive) HasFinal(id fastpay.ID) (bool, error) {
-	a.visible.RLock()
-	defer a.visible.RUnlock()
-	if entry, err := a.get(keyOf(storekey.AggregatorEntry, id)); entry == nil || err != nil {
-		return false, err
-	}
-	open, err := a.get(keyOf(storekey.AggregatorOpen, id))
-	return open == nil && err == nil, err
-}
-
 // MaxAge implements [replica.Archive]. Once the archive has half of its maximum size, it may have pruned for room, and the age
 // of its oldest final payment is a limit too.
 func (a *Archive) MaxAge() (age time.Duration, err error) {

@@ -134,23 +134,6 @@ func TestUncertifiedPaymentsAreBounded(t *testing.T) {
 	})
 }
 
-func TestHasFinalIgnoresOpenPayments(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		r := w.start()
-		defer r.stop()
-		open, final, unknown := w.tx(0), w.tx(1), w.tx(2)
-		r.pay(open, final)
-		r.certify(open, final)
-		r.block(2, 2, final)
-		for tx, want := range map[*fastpay.Tx]bool{open: false, final: true, unknown: false} {
-			has, err := r.HasFinal(tx.ID())
-			require.NoError(t, err)
-			require.Equal(t, want, has)
-		}
-	})
-}
-
 func TestMaxAgeIsThatOfTheOldestPaymentOnceRoomIsScarce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

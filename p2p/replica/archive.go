@@ -13,8 +13,8 @@ import (
 
 // Archive stores the final payments that a Board evicts. Its methods must be safe for concurrent use.
 type Archive interface {
-	// HasFinal reports whether the archive holds a payment that is final.
-	HasFinal(id fastpay.ID) (bool, error)
+	// HasFinal reports whether the archive holds a payment that is final and, if withQC is set, needs no QC for it.
+	HasFinal(id fastpay.ID, withQC bool) (bool, error)
 	// MaxAge returns the age beyond which the archive has pruned payments or would prune them.
 	MaxAge() (time.Duration, error)
 }
@@ -27,9 +27,23 @@ func (r *Replica) SetArchive(a Archive) {
 	r.archive = a
 }
 
+// repairArchive catches up with a validator if this peer has an archive. Digests cover only open payments, and a payment can be
+// final before a repair has found its lost votes.
+func (r *Replica) repairArchive(ctx context.Context, network Network, validator p2p.PeerInfo) error {
+	r.mu.Lock()
+	archive := r.archive
+	r.mu.Unlock()
+	if archive == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, repairTimeout)
+	defer cancel()
+	return r.CatchUp(ctx, network, validator)
+}
+
 // fetchUnarchived fetches those of some final payments that the archive lacks, such as the ones of an outage. It does not
 // import the history of a wallet, which may be older than the chain node's receipts.
-func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, final []fastpay.ID) error {
+func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, final []p2p.SyncName) error {
 	r.mu.Lock()
 	archive, now := r.archive, chainTime(r.board.Finalized().Time)
 	r.mu.Unlock()
@@ -37,11 +51,11 @@ func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p
 		return nil
 	}
 	var ids []fastpay.ID
-	for _, id := range final {
-		if has, err := archive.HasFinal(id); err != nil {
+	for _, name := range final {
+		if has, err := archive.HasFinal(name.ID, name.State&p2p.SyncCertified != 0); err != nil {
 			return err
 		} else if !has {
-			ids = append(ids, id)
+			ids = append(ids, name.ID)
 		}
 	}
 	if len(ids) == 0 {
@@ -88,8 +102,9 @@ func (n filteredNetwork) Sync(ctx context.Context, peer p2p.PeerID, req p2p.Sync
 	return resp, err
 }
 
-// HasFinal implements [Archive] for payments that are not on the Board. It does not require the replica's lock.
-func (p *history) HasFinal(id fastpay.ID) (bool, error) {
+// HasFinal implements [Archive] for payments that are not on the Board. They have been booked, so a QC would come too late. It
+// does not require the replica's lock.
+func (p *history) HasFinal(id fastpay.ID, _ bool) (bool, error) {
 	position, err := p.positionOf(id)
 	return position != 0, err
 }

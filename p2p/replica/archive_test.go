@@ -1,6 +1,7 @@
 package replica_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -50,8 +51,8 @@ func TestFullWalletFetchesTheFinalPaymentsThatItsHistoryLacks(t *testing.T) {
 // emptyArchive has no payments, and would keep them for an hour.
 type emptyArchive struct{}
 
-func (emptyArchive) HasFinal(fastpay.ID) (bool, error) { return false, nil }
-func (emptyArchive) MaxAge() (time.Duration, error)    { return time.Hour, nil }
+func (emptyArchive) HasFinal(fastpay.ID, bool) (bool, error) { return false, nil }
+func (emptyArchive) MaxAge() (time.Duration, error)          { return time.Hour, nil }
 
 func TestFullPeerStoresOnlyTheFinalPaymentsThatItsArchiveKeeps(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -86,4 +87,20 @@ func TestFullPeerStoresOnlyTheFinalPaymentsThatItsArchiveKeeps(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The peer receives no gossip, and the payment is final before the first comparison of digests.
+func TestRepairFindsFinalPaymentsForAnArchive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, r := newWallet(w, fastpay.DefaultBoardLimits()), w.replica(nil)
+		defer func() { require.NoError(t, source.store.Close()) }()
+		r.SetArchive(emptyArchive{})
+		n.join("validator", w.key(0), serve(source.Replica))
+		defer running(t, r, n)()
+		missed := source.settled(0)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		require.NoError(t, r.Wait(ctx, func(b *fastpay.Board) bool { return b.Proved(missed.ID()) }))
+	})
 }

@@ -190,6 +190,9 @@ func (r *Replica) runRepair(ctx context.Context, network Network, validators boo
 		}
 		peer := peers[turn%len(peers)]
 		err := r.repair(ctx, network, peer)
+		if validators {
+			err = errors.Join(err, r.repairArchive(ctx, network, peer))
+		}
 		if validators && r.cfg.VoteKey != nil {
 			ids, dropped := waiting.next(r.Read)
 			r.metrics.unrepaired.Add(float64(dropped))

@@ -103,14 +103,14 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 // outdated returns the payments for which the peer has more than this replica. A validator also fetches open payments
 // for which it does not hold its own vote, because its store may have been rolled back. The final payments that a full
 // Board lacks are returned separately, because it may have evicted them.
-func (r *Replica) outdated(names []p2p.SyncName) (ids, final []fastpay.ID) {
+func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID, final []p2p.SyncName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, name := range names {
 		item, held := r.board.Item(name.ID)
 		switch {
 		case !held && name.State&p2p.SyncFinal != 0 && r.board.Full():
-			final = append(final, name.ID)
+			final = append(final, name)
 		case !held, name.State&p2p.SyncCertified != 0 && !item.Proved():
 			ids = append(ids, name.ID)
 		case name.State&p2p.SyncFinal == 0 && !item.Final() && !r.votedFor(item):
