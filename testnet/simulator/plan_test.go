@@ -194,6 +194,15 @@ func (p *plan) blocks(n uint64) time.Duration { return time.Duration(p.seconds(n
 // evicts reports whether peers keep few finished payments. No run reaches the default limit.
 func (p *plan) evicts() bool { return p.seed%7 == 6 }
 
+// lean returns the limits of a wallet or an aggregator. In some seeds only these evict, so validators can still supply the
+// payments that they have missed.
+func (p *plan) lean(limits fastpay.BoardLimits) fastpay.BoardLimits {
+	if p.seed%7 == 5 {
+		limits.Settled = 1
+	}
+	return limits
+}
+
 func (p *plan) inVault() bool { return p.lane == netfile.VaultLane }
 
 func (p *plan) inAccounts() bool { return !p.inVault() }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/allegro-p2p/allegro/aggregator"
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -176,9 +177,10 @@ func (w *world) config() testnet.Config {
 		c.Signer = w.newSigner(h)
 		c.Settlement.Sponsor, c.Settlement.Budget, h.boot().store = h.account, w.budget, c.Store
 	}
+	cfg.EditAggregator = func(_ string, c *aggregator.Config) { c.Limits = w.lean(c.Limits) }
 	cfg.EditClient = func(name string, c *client.Config) {
 		h := w.host(name)
-		c.Board = w.board
+		c.Board = w.lean(w.board)
 		c.Policy, c.Deliverer, h.boot().store = policies[h.wallet.policy], w.newReceiver(h), c.Store
 		if h.boot().key = c.Key; h.wallet.frugal {
 			first := c.Rules.Committees()[0]
