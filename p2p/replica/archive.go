@@ -13,7 +13,8 @@ import (
 
 // Archive stores the final payments that a Board evicts. Its methods must be safe for concurrent use.
 type Archive interface {
-	// HasFinal reports whether the archive holds a payment that is final and, if withQC is set, needs no QC for it.
+	// HasFinal reports whether the archive holds a final payment. If withQC is set, a peer can supply its QC, and the archive
+	// may return false in order to receive that.
 	HasFinal(id fastpay.ID, withQC bool) (bool, error)
 	// MaxAge returns the age beyond which the archive has pruned payments or would prune them.
 	MaxAge() (time.Duration, error)
@@ -41,7 +42,7 @@ func (r *Replica) repairArchive(ctx context.Context, network Network, validator 
 	return r.CatchUp(ctx, network, validator)
 }
 
-// fetchUnarchived fetches those of some final payments that the archive lacks, such as the ones of an outage. It does not
+// fetchUnarchived fetches the listed final payments that the archive lacks, such as those of an outage. It does not
 // import the history of a wallet, which may be older than the chain node's receipts.
 func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, final []p2p.SyncName) error {
 	r.mu.Lock()
@@ -52,9 +53,11 @@ func (r *Replica) fetchUnarchived(ctx context.Context, network Network, peer p2p
 	}
 	var ids []fastpay.ID
 	for _, name := range final {
-		if has, err := archive.HasFinal(name.ID, name.State&p2p.SyncCertified != 0); err != nil {
+		has, err := archive.HasFinal(name.ID, name.State&p2p.SyncCertified != 0)
+		if err != nil {
 			return err
-		} else if !has {
+		}
+		if !has {
 			ids = append(ids, name.ID)
 		}
 	}
