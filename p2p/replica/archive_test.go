@@ -54,6 +54,11 @@ type emptyArchive struct{}
 func (emptyArchive) HasFinal(fastpay.ID, bool) (bool, error) { return false, nil }
 func (emptyArchive) MaxAge() (time.Duration, error)          { return time.Hour, nil }
 
+// archiveWithoutQCs has every payment, but none of their QCs.
+type archiveWithoutQCs struct{ emptyArchive }
+
+func (archiveWithoutQCs) HasFinal(_ fastpay.ID, withQC bool) (bool, error) { return !withQC, nil }
+
 func TestFullPeerStoresOnlyTheFinalPaymentsThatItsArchiveKeeps(t *testing.T) {
 	for name, tc := range map[string]struct {
 		archive replica.Archive
@@ -61,6 +66,7 @@ func TestFullPeerStoresOnlyTheFinalPaymentsThatItsArchiveKeeps(t *testing.T) {
 		stored  bool
 	}{
 		"from a validator":   {emptyArchive{}, p2p.RoleValidator, true},
+		"for its QC":         {archiveWithoutQCs{}, p2p.RoleValidator, true},
 		"from a wallet":      {emptyArchive{}, p2p.RoleClient, false},
 		"without an archive": {nil, p2p.RoleValidator, false},
 	} {

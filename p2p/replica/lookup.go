@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"crypto/ed25519"
 	"errors"
 	"sync"
 	"time"
@@ -43,14 +44,14 @@ func (r *Replica) FetchAccount(ctx context.Context, network Network, account com
 func (r *Replica) eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
 	ctx, cancelRest := context.WithCancel(ctx)
 	defer cancelRest()
-	answers := quorumCounter{counted: make(map[int]bool)}
+	var answers quorumCounter
 	r.Read(func(b *fastpay.Board) { answers.committee = r.cfg.Rules.CommitteeAt(b.Finalized().Time) })
 	validators := greetedValidators(network)
 	return errors.Join(parallel(len(validators), func(i int) error {
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		err := ask(ctx, validators[i])
-		if err == nil && answers.add(validators[i]) {
+		if err == nil && answers.add(validators[i].Member) {
 			time.AfterFunc(hedgeDelay, cancelRest)
 		}
 		return err
@@ -61,16 +62,16 @@ func (r *Replica) eachValidator(ctx context.Context, network Network, ask func(c
 type quorumCounter struct {
 	committee *fastpay.Committee
 
-	mu      sync.Mutex   // guards the fields below
-	counted map[int]bool // by signer index, because several peers can prove the same vote key
+	mu      sync.Mutex               // guards the fields below
+	counted [fastpay.MaxMembers]bool // by signer index, because several peers can prove the same vote key
 	weight  uint64
 }
 
-// add counts a peer if it is a member, and reports whether the weight is at least a quorum.
-func (q *quorumCounter) add(peer p2p.PeerInfo) bool {
+// add counts a vote key if it is a member's, and reports whether the weight is at least a quorum.
+func (q *quorumCounter) add(key ed25519.PublicKey) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if signer, member := q.committee.Index(peer.Member); member && !q.counted[signer] {
+	if signer, member := q.committee.Index(key); member && !q.counted[signer] {
 		q.counted[signer] = true
 		q.weight += q.committee.Weight(signer)
 	}

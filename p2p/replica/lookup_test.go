@@ -77,3 +77,21 @@ func TestLookupWaitsBrieflyAfterAQuorum(t *testing.T) {
 		})
 	}
 }
+
+// A validator can prove its vote key from any number of peers.
+func TestValidatorWithSeveralPeersIsNoQuorum(t *testing.T) {
+	for quorum, signers := range map[bool][]int{true: {0, 1, 2}, false: {0, 0, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			w, n := newWorld(t), newFakeNet()
+			r := w.replica(nil)
+			defer running(t, r, n)()
+			for i, signer := range signers {
+				r.PeerEvent(p2p.PeerEvent{Joined: true, Peer: n.join(p2p.PeerID(fmt.Sprint("peer", i)), w.key(signer), serve(w.replica(nil)))})
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			require.Equal(t, quorum, r.AwaitMembers(ctx, true) == nil)
+			require.True(t, r.Heard(false))
+		})
+	}
+}

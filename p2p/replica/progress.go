@@ -98,15 +98,11 @@ func (r *Replica) AwaitAccount(ctx context.Context, account common.Address) erro
 }
 
 func (r *Replica) syncedLocked(b *fastpay.Board, quorum bool, accounts int) bool {
-	c := r.cfg.Rules.CommitteeAt(b.Finalized().Time)
-	weight, least := uint64(0), uint64(1)
-	if quorum {
-		least = c.Quorum()
-	}
+	synced := quorumCounter{committee: r.cfg.Rules.CommitteeAt(b.Finalized().Time)}
 	for _, h := range r.progress {
-		if signer, member := c.Index(h.voteKey); member && h.complete && h.accounts >= accounts && !h.streamEnded {
-			weight += c.Weight(signer)
+		if h.complete && h.accounts >= accounts && !h.streamEnded && synced.add(h.voteKey) {
+			return true
 		}
 	}
-	return weight >= least
+	return !quorum && synced.weight > 0
 }
