@@ -4,19 +4,34 @@ import (
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/internal/storekey"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/lru"
 	"github.com/ethereum/go-ethereum/rlp"
 	"github.com/holiman/uint256"
 )
 
 // outcomes stores the last transaction of each lane. A chain node that prunes receipts cannot return it after an hour,
 // and validators could then not vote for the lane's next payment.
-type outcomes struct{ store *replica.Store }
+type outcomes struct {
+	store *replica.Store
 
-var _ tempo.OutcomeStore = outcomes{}
+	// mu serializes Keep, so that an older outcome from a lookup cannot replace a newer one from the follower.
+	mu     wake.Mutex
+	nonces lru.BasicLRU[tx76.Lane, uint64] // of recently stored outcomes; guarded by mu
+}
+
+var _ tempo.OutcomeStore = (*outcomes)(nil)
+
+// maxCachedNonces is the number of active lanes up to which storing an outcome requires no read.
+const maxCachedNonces = 4_096
+
+func newOutcomes(store *replica.Store) *outcomes {
+	return &outcomes{store: store, nonces: lru.NewBasicLRU[tx76.Lane, uint64](maxCachedNonces)}
+}
 
 // storedOutcome is an outcome without the fields that are in its key.
 type storedOutcome struct {
@@ -51,7 +66,7 @@ func outcomeKey(l tx76.Lane) []byte {
 }
 
 // Last implements [tempo.OutcomeStore].
-func (s outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
+func (s *outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
 	value, err := s.store.Get(outcomeKey(l))
 	if err != nil || value == nil {
 		return nil, err
@@ -76,7 +91,9 @@ func (s outcomes) Last(l tx76.Lane) (*tx76.Outcome, error) {
 
 // Keep implements [tempo.OutcomeStore]. It does not wait for the disk, because an outcome that a crash loses is looked
 // up on the chain again.
-func (s outcomes) Keep(all []tx76.Outcome) error {
+func (s *outcomes) Keep(all []tx76.Outcome) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	w := s.store.NewWrite()
 	latest := make(map[tx76.Lane]*tx76.Outcome)
 	for i := range all {
@@ -87,11 +104,12 @@ func (s outcomes) Keep(all []tx76.Outcome) error {
 		}
 	}
 	for lane, o := range latest {
-		switch last, err := s.Last(lane); {
+		switch last, err := s.lastNonce(lane); {
 		case err != nil:
 			return err
-		case last != nil && o.Nonce < last.Nonce:
-			continue // an older outcome that was looked up
+		case o.Nonce < last:
+			delete(latest, lane) // an older outcome that was looked up
+			continue
 		}
 		stored := storedOutcome{
 			Nonce: o.Nonce, TxHash: o.TxHash, BlockHash: o.BlockHash, Number: o.BlockNumber, Time: o.BlockTime, Index: o.TxIndex,
@@ -111,5 +129,23 @@ func (s outcomes) Keep(all []tx76.Outcome) error {
 			return err
 		}
 	}
-	return s.store.Commit(w, false)
+	if err := s.store.Commit(w, false); err != nil {
+		return err
+	}
+	for lane, o := range latest {
+		s.nonces.Add(lane, o.Nonce)
+	}
+	return nil
+}
+
+// lastNonce returns the nonce of a lane's stored outcome, or 0 if there is none. The caller holds mu.
+func (s *outcomes) lastNonce(lane tx76.Lane) (uint64, error) {
+	if nonce, cached := s.nonces.Peek(lane); cached {
+		return nonce, nil
+	}
+	last, err := s.Last(lane)
+	if last == nil {
+		return 0, err
+	}
+	return last.Nonce, nil
 }

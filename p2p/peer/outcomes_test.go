@@ -11,15 +11,16 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 // A lane's last outcome survives a restart with all its fields. A store without outcomes returns nil.
 func TestOutcomesOutlastARestart(t *testing.T) {
 	disk := vfs.NewMem()
-	open := func() (*replica.Store, outcomes) {
+	open := func() (*replica.Store, *outcomes) {
 		store, err := replica.OpenStore("/data", disk)
 		require.NoError(t, err)
-		return store, outcomes{store}
+		return store, newOutcomes(store)
 	}
 	other := tx76.Lane{Owner: common.Address{2}, NonceKey: *uint256.NewInt(0x41)}
 	refused := tx76.Outcome{
@@ -46,6 +47,7 @@ func TestOutcomesOutlastARestart(t *testing.T) {
 	require.NoError(t, store.Close())
 
 	store, kept = open()
+	require.NoError(t, kept.Keep([]tx76.Outcome{first}), "it was looked up again")
 	o, err = kept.Last(lane)
 	require.NoError(t, err)
 	require.Equal(t, last, *o)
@@ -55,5 +57,25 @@ func TestOutcomesOutlastARestart(t *testing.T) {
 	o, err = kept.Last(tx76.Lane{Owner: lane.Owner, NonceKey: *uint256.NewInt(7)})
 	require.NoError(t, err)
 	require.Nil(t, o)
+	require.NoError(t, store.Close())
+}
+
+// The follower and lookups store outcomes concurrently. The newest one must remain, because a pruning node cannot supply
+// it again.
+func TestConcurrentOutcomesLeaveTheNewest(t *testing.T) {
+	store, err := replica.OpenStore("/data", vfs.NewMem())
+	require.NoError(t, err)
+	kept := newOutcomes(store)
+	const writers = 8
+	for owner := range byte(100) {
+		var g errgroup.Group
+		for nonce := range uint64(writers) {
+			g.Go(func() error { return kept.Keep([]tx76.Outcome{{Sender: common.Address{owner}, Nonce: nonce}}) })
+		}
+		require.NoError(t, g.Wait())
+		last, err := kept.Last(tx76.Lane{Owner: common.Address{owner}})
+		require.NoError(t, err)
+		require.EqualValues(t, writers-1, last.Nonce)
+	}
 	require.NoError(t, store.Close())
 }

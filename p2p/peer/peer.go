@@ -119,7 +119,7 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 		}
 		p.lead = p.Now().Sub(machine())
 	}
-	options := tempo.Options{Now: p.Now, Registerer: p.Registerer, Outcomes: outcomes{p.Store}, Vault: common.Address(p.File.Chain.Vault)}
+	options := tempo.Options{Now: p.Now, Registerer: p.Registerer, Outcomes: newOutcomes(p.Store), Vault: common.Address(p.File.Chain.Vault)}
 	if p.Node.Role == p2p.RoleClient {
 		options.OutcomeCache = walletOutcomes
 	}
