@@ -1,8 +1,11 @@
 package tempo
 
 import (
+	"slices"
+
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/holiman/uint256"
 )
 
@@ -48,6 +51,39 @@ func (t *accountChanges) sent(transfer *Transfer) {
 func (t *accountChanges) received(transfer *Transfer) {
 	t.accounts.add(transfer.To)
 	t.balances.add(transfer.To, transfer.Token, &transfer.Amount, new(uint256.Int))
+}
+
+// senderDebits sums the transfers from the senders of a block's outcomes. The outcomes require these logs, so they need not
+// be requested again for the balances.
+type senderDebits struct {
+	senders []common.Hash    // sorted; all of their transfers in the block are read
+	tokens  []common.Address // the followed ones
+	sums    balanceChanges
+}
+
+// covers reports whether the account in a topic is one of the senders.
+func (d *senderDebits) covers(account common.Hash) bool {
+	_, found := slices.BinarySearchFunc(d.senders, account, common.Hash.Cmp)
+	return found
+}
+
+// add records a log of a sender if it is a transfer of a followed token.
+func (d *senderDebits) add(log *types.Log) {
+	if t, ok := ParseTransfer(log); ok && slices.Contains(d.tokens, t.Token) {
+		d.sums.add(t.From, t.Token, new(uint256.Int), &t.Amount)
+	}
+}
+
+// addTo adds the debits of the followed accounts to their other changes.
+func (d *senderDebits) addTo(changes *balanceChanges, followed *tx76.Accounts) {
+	if followed == nil {
+		return // the query for all accounts cannot omit the senders
+	}
+	for _, c := range d.sums.list {
+		if followed.Has(c.Account) {
+			changes.add(c.Account, c.Token, &c.In, &c.Out)
+		}
+	}
 }
 
 // addressSet is a set of addresses in insertion order.

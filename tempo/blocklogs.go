@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"time"
 
@@ -73,7 +72,7 @@ type logQuery struct {
 	logFilter
 }
 
-// readBlocks returns the blocks with the given headers, including their outcomes. In the same request it reads the
+// readBlocks returns the blocks with the given headers, including their outcomes. In the same requests it reads the
 // balance changes of the blocks that become final, which may be new blocks or blocks of the window up to the fork
 // point. The amount read depends only on the followed accounts, not on the blocks' other transactions.
 func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, final uint64, now time.Time) ([]block, error) {
@@ -85,13 +84,19 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 		*b = block{Header: headers[i].Header, seen: now, bloom: headers[i].bloom}
 		queries = append(queries, f.queriesForNewBlock(b)...)
 	}
-	for b := range f.becomingFinal(blocks, fork, final) {
-		queries = append(queries, f.chain.source.finalBlockQueries(f, b, known)...)
-	}
-	if err := f.chain.runLogQueries(ctx, queries); err != nil {
+	kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]
+	if err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(kept, final, known)...)); err != nil {
 		return nil, err
 	}
-	if err := f.chain.source.completeBlocks(ctx, f, blocks); err != nil {
+	// The remaining queries depend on the new blocks' outcomes.
+	queries = queries[:0]
+	for i := range blocks {
+		queries = append(queries, f.chain.source.outcomeQueries(f, &blocks[i])...)
+	}
+	if err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(blocks, final, known)...)); err != nil {
+		return nil, err
+	}
+	if err := f.chain.source.completeBlocks(ctx, blocks); err != nil {
 		return nil, err
 	}
 	return blocks, nil
@@ -105,19 +110,12 @@ func (f *Follower) followedAccounts() *tx76.Accounts {
 	return f.chain.recent.snapshot()
 }
 
-// becomingFinal iterates over the blocks up to final that were not final before: those in the window up to the fork
-// point, then the added ones.
-func (f *Follower) becomingFinal(added []block, fork, final uint64) iter.Seq[*block] {
-	return func(yield func(*block) bool) {
-		kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]
-		for _, blocks := range [][]block{kept, added} {
-			for i := range blocks {
-				if blocks[i].Number > final || !yield(&blocks[i]) {
-					return
-				}
-			}
-		}
+// queriesForFinalBlocks returns the queries for the accounts' balance changes in the blocks up to final.
+func (f *Follower) queriesForFinalBlocks(blocks []block, final uint64, accounts *tx76.Accounts) (queries []logQuery) {
+	for i := 0; i < len(blocks) && blocks[i].Number <= final; i++ {
+		queries = append(queries, f.chain.source.finalBlockQueries(f, &blocks[i], accounts)...)
 	}
+	return queries
 }
 
 // queriesForNewBlock returns the queries for a block's outcomes and policy changes.

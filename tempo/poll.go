@@ -237,6 +237,7 @@ func changesIn(blocks []block) ([]common.Address, []tx76.BalanceChange) {
 			all.accounts.add(b.outcomes[i].Sender)
 		}
 		all.accounts.add(b.changes.accounts.list...)
+		b.debits.addTo(&b.changes.balances, b.accounts)
 		if len(blocks) == 1 {
 			return all.accounts.list, b.changes.balances.list
 		}

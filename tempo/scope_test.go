@@ -71,9 +71,11 @@ func (r *reader) apply(u Update) error {
 // After one read, the updates keep a lane correct at every later final block, for any node behaviour that respects
 // finality and while other accounts pay each other.
 func TestUpdatesKeepALaneCorrectAfterOneRead(t *testing.T) {
-	for _, holds := range []func(tx76.Lane) bool{nil, func(tx76.Lane) bool { return false }} {
+	for held, holds := range map[string]func(tx76.Lane) bool{
+		"all": nil, "none": func(tx76.Lane) bool { return false }, "some": func(l tx76.Lane) bool { return l.Owner != account(1) },
+	} {
 		for seed := range suite.Seeds(8) {
-			t.Run(fmt.Sprint("payments held ", holds == nil, " seed ", seed), func(t *testing.T) {
+			t.Run(fmt.Sprint("payments held ", held, " seed ", seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					random := rand.New(rand.NewPCG(seed, 6))
 					n := newFakeNode(t)
@@ -98,6 +100,30 @@ func TestUpdatesKeepALaneCorrectAfterOneRead(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// The logs that are read for a sender's outcome also supply its debits, including those outside its lane.
+func TestSendersTransfersAreRequestedOnce(t *testing.T) {
+	n := newFakeNode(t)
+	n.extend(
+		payment{from: account(1), to: account(2), amount: 3}, payment{from: account(1), to: account(2), amount: 4, foreign: true},
+		payment{from: account(3), to: account(2), amount: 5},
+	)
+	n.finalize(1)
+	c := n.inProcess(t, Options{})
+	c.recent.add(account(1))
+	for followed, want := range map[common.Address][]tx76.BalanceChange{
+		token: {{Account: account(1), Token: token, Out: *uint256.NewInt(7)}},
+		{9}:   nil,
+	} {
+		f, err := NewFollower(c, FollowerConfig{Tokens: []common.Address{followed}, Scope: Readers, Start: 1})
+		require.NoError(t, err)
+		n.script(func() { clear(n.calls) })
+		u, err := f.poll(t.Context(), rpcHeader{})
+		require.NoError(t, err)
+		require.Equal(t, want, u.Balances)
+		n.script(func() { require.LessOrEqual(t, n.calls["eth_getLogs"], 3, "nonces, debits and credits") })
 	}
 }
 

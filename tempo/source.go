@@ -30,10 +30,13 @@ type accountSource interface {
 
 	// newBlockQueries returns the log queries for the outcomes of a block that the follower has just added.
 	newBlockQueries(f *Follower, b *block) []logQuery
-	// finalBlockQueries returns the log queries for the balance changes of accounts in a block that becomes final.
+	// outcomeQueries returns the log queries for the details of those outcomes.
+	outcomeQueries(f *Follower, b *block) []logQuery
+	// finalBlockQueries returns the log queries for the balance changes of accounts in a block that becomes final. It omits
+	// the changes that the block's outcomeQueries cover.
 	finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery
-	// completeBlocks adds to the outcomes of new blocks the details that newBlockQueries did not provide.
-	completeBlocks(ctx context.Context, f *Follower, blocks []block) error
+	// completeBlocks adds to the outcomes of new blocks the details that the logs did not provide.
+	completeBlocks(ctx context.Context, blocks []block) error
 	// changedTokens returns the tokens whose transfers may have become allowed or forbidden without a policy log.
 	changedTokens(ctx context.Context, f *Follower, final Header) []common.Address
 }

@@ -132,33 +132,36 @@ func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accou
 		holders[i] = addressWord(a)
 	}
 	sent, received := filter, filter
-	sent.Topics = append(slices.Clip(sent.Topics), holders)
+	sent.Topics = append(slices.Clip(sent.Topics), slices.DeleteFunc(slices.Clone(holders), b.debits.covers))
 	received.Topics = append(slices.Clip(received.Topics), nil, holders)
 	return append(b.accountQueries(sentLogs, sent, 1), b.accountQueries(receivedLogs, received, 2)...)
 }
 
-// completeBlocks reads the transfers of the outcomes in the lanes that this peer holds. If the logs show no transfer
-// with a memo from the sender, as after a revert, it reads the transaction's receipt.
-func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []block) error {
-	var queries []logQuery
-	for i := range blocks {
-		b := &blocks[i]
-		var senders []common.Hash
-		for j := range b.outcomes {
-			if o := &b.outcomes[j]; f.cfg.Holds == nil || f.cfg.Holds(o.Slot().Lane) {
+// outcomeQueries requests the transfers of the outcomes in the lanes that this peer holds, and marks the other outcomes as
+// partial.
+func (tokenSource) outcomeQueries(f *Follower, b *block) []logQuery {
+	held := make(map[tx76.Lane]bool)
+	var senders []common.Hash
+	for i := range b.outcomes {
+		o := &b.outcomes[i]
+		lane := o.Slot().Lane
+		if _, checked := held[lane]; !checked {
+			if held[lane] = f.cfg.Holds == nil || f.cfg.Holds(lane); held[lane] {
 				senders = append(senders, addressWord(o.Sender))
-			} else {
-				o.Partial = true
 			}
 		}
-		memos := logFilter{Topics: [][]common.Hash{{TopicTransferWithMemo}}}
-		if len(senders) > 0 && memos.mayMatch(b.bloom) {
-			queries = append(queries, b.accountQueries(senderTransferLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, distinct(senders)}}, 1)...)
-		}
+		o.Partial = !held[lane]
 	}
-	if err := s.chain.runLogQueries(ctx, queries); err != nil {
-		return err
+	memos := logFilter{Topics: [][]common.Hash{{TopicTransferWithMemo}}}
+	if len(senders) == 0 || !memos.mayMatch(b.bloom) {
+		return nil
 	}
+	b.debits = senderDebits{senders: distinct(senders), tokens: f.cfg.Tokens}
+	return b.accountQueries(senderTransferLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, b.debits.senders}}, 1)
+}
+
+// completeBlocks reads a transaction's receipt if the logs show no transfer with a memo from its sender, as after a revert.
+func (s tokenSource) completeBlocks(ctx context.Context, blocks []block) error {
 	var unread []*tx76.Outcome
 	for i := range blocks {
 		for j := range blocks[i].outcomes {
@@ -173,7 +176,7 @@ func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []b
 	return s.chain.describeReverts(ctx, unread)
 }
 
-// applyTransferLogs adds the senders' transfers in an eth_getLogs result to the block's outcomes.
+// applyTransferLogs adds the senders' transfers in an eth_getLogs result to the block's outcomes and debits.
 func (b *block) applyTransferLogs(result json.RawMessage) error {
 	var current *tx76.Outcome // the outcome to which transfers belong
 	var transfers txTransfers
@@ -186,6 +189,7 @@ func (b *block) applyTransferLogs(result json.RawMessage) error {
 	}
 	rest := b.outcomes
 	err := b.eachLog(result, func(log *types.Log) error {
+		b.debits.add(log)
 		for len(rest) > 0 && rest[0].TxIndex < uint64(log.TxIndex) {
 			rest = rest[1:]
 		}

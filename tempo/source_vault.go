@@ -107,7 +107,9 @@ func (s vaultSource) newBlockQueries(_ *Follower, b *block) []logQuery {
 
 func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []logQuery { return nil }
 
-func (vaultSource) completeBlocks(context.Context, *Follower, []block) error { return nil }
+func (vaultSource) outcomeQueries(*Follower, *block) []logQuery { return nil }
+
+func (vaultSource) completeBlocks(context.Context, []block) error { return nil }
 
 func (vaultSource) changedTokens(ctx context.Context, f *Follower, final Header) []common.Address {
 	return f.readBackings(ctx, final)

@@ -19,6 +19,7 @@ type block struct {
 	seen     time.Time // when this process first saw it
 	outcomes []tx76.Outcome
 	changes  accountChanges
+	debits   senderDebits     // added to changes when the block becomes final
 	leaving  []common.Address // accounts that requested an exit from the vault or withdrew from it
 	accounts *tx76.Accounts   // the accounts whose balances changes covers
 	policies policyUpdates    // changes to the policies of followed tokens and of payees

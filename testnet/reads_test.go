@@ -413,11 +413,11 @@ func TestReadsPerPayment(t *testing.T) {
 		c.eventually("settlement", func() bool { return c.sends() >= paid })
 		require.Equal(t, paid, c.sends(), "each payment is handed to one node once")
 
-		// The block that executes them is read once, through its logs: used nonces, transfers of the known accounts,
+		// The block that executes them is read once, through its logs: used nonces, transfers to the known accounts,
 		// and the payers' transfers with their memos. The logs determine each account's new state, so no account is
 		// read again.
 		c.mine()
-		c.everyPeersReads("a block of payments", map[string]int{"eth_getLogs": 4 + c.policyLogs()})
+		c.everyPeersReads("a block of payments", map[string]int{"eth_getLogs": 3 + c.policyLogs()})
 		c.hold(true)
 		c.round(c.names...)
 		c.validatorReads("payments after a block that touched all accounts", none)
