@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"crypto/ed25519"
 	"errors"
 	"sync"
 	"time"
@@ -44,6 +43,7 @@ func (r *Replica) FetchAccount(ctx context.Context, network Network, account com
 func (r *Replica) eachValidator(ctx context.Context, network Network, ask func(ctx context.Context, peer p2p.PeerInfo) error) error {
 	ctx, cancelRest := context.WithCancel(ctx)
 	defer cancelRest()
+	var mu sync.Mutex // guards answers
 	var answers quorumCounter
 	r.Read(func(b *fastpay.Board) { answers.committee = r.cfg.Rules.CommitteeAt(b.Finalized().Time) })
 	validators := greetedValidators(network)
@@ -51,29 +51,11 @@ func (r *Replica) eachValidator(ctx context.Context, network Network, ask func(c
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		err := ask(ctx, validators[i])
+		mu.Lock()
+		defer mu.Unlock()
 		if err == nil && answers.add(validators[i].Member) {
 			time.AfterFunc(hedgeDelay, cancelRest)
 		}
 		return err
 	})...)
-}
-
-// quorumCounter sums the weight of a committee's members. It is safe for concurrent use.
-type quorumCounter struct {
-	committee *fastpay.Committee
-
-	mu      sync.Mutex               // guards the fields below
-	counted [fastpay.MaxMembers]bool // by signer index, because several peers can prove the same vote key
-	weight  uint64
-}
-
-// add counts a vote key if it is a member's, and reports whether the weight is at least a quorum.
-func (q *quorumCounter) add(key ed25519.PublicKey) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if signer, member := q.committee.Index(key); member && !q.counted[signer] {
-		q.counted[signer] = true
-		q.weight += q.committee.Weight(signer)
-	}
-	return q.weight >= q.committee.Quorum()
 }

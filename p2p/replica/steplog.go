@@ -229,14 +229,14 @@ func (r *Replica) mayHaveEnded(i fastpay.Item) bool {
 
 // observeVotes adds a step like vote for each of a payment's new votes.
 func (r *Replica) observeVotes(i fastpay.Item, t *stepLog, vote step) {
-	var recorded [fastpay.MaxMembers]bool
+	var recorded signerSet
 	for _, s := range t.steps {
 		if s.kind == vote.kind {
-			recorded[s.signer] = true
+			recorded.add(int(s.signer))
 		}
 	}
 	for n := range i.Votes() {
-		if vote.signer = int16(i.Voter(n)); !recorded[vote.signer] && r.step(i, t, vote) {
+		if vote.signer = int16(i.Voter(n)); recorded.add(i.Voter(n)) && r.step(i, t, vote) {
 			t.votes++
 			r.metrics.vote(int(vote.signer))
 		}
