@@ -3,6 +3,7 @@ package fastpay
 import (
 	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
@@ -18,8 +19,27 @@ type Lane struct {
 	Sender  common.Address
 }
 
+// laneIDs caches the ids of recent lanes, because a peer requires a payment's lane id about six times until it is final. A
+// collision replaces the entry.
+var laneIDs [1 << 14]atomic.Pointer[cachedLaneID]
+
+type cachedLaneID struct {
+	lane Lane
+	id   common.Hash
+}
+
 // ID returns H("allegro/v1/lane", rlp([chain_id, asset, sender])).
 func (l Lane) ID() common.Hash {
+	entry := &laneIDs[int(binary.BigEndian.Uint16(l.Sender[18:])^binary.BigEndian.Uint16(l.Asset[18:]))%len(laneIDs)]
+	cached := entry.Load()
+	if cached == nil || cached.lane != l {
+		cached = &cachedLaneID{l, l.hash()}
+		entry.Store(cached)
+	}
+	return cached.id
+}
+
+func (l Lane) hash() common.Hash {
 	var buf [64]byte
 	b := rlp.AppendUint64(buf[:0], l.ChainID)
 	b = appendString(appendString(b, l.Asset[:]), l.Sender[:])

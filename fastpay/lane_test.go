@@ -173,3 +173,9 @@ func TestNonceKeysAreThoseOfAllLanes(t *testing.T) {
 		}
 	}
 }
+
+func TestLanesThatShareACacheEntryKeepTheirIDs(t *testing.T) {
+	for _, l := range []Lane{{}, {}, {ChainID: 1}, {}, {Asset: [20]byte{1}}, {}, {Sender: [20]byte{1}}} {
+		equal(t, "id", l.ID(), H(tagLane, encode([]any{l.ChainID, l.Asset, l.Sender})))
+	}
+}
