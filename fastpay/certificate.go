@@ -72,7 +72,7 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, sigs *sigCache
 	if body.Count == 0 || body.Count > MaxBatch || body.Index >= body.Count {
 		return nil, invalid("certificate of validator %d: index %d is not valid in a batch of %d", signer, body.Index, body.Count)
 	}
-	root, ok := c.traits.merkle.fold(id, body.Index, body.Count, body.Path)
+	root, ok := sigs.merkle(c).fold(id, body.Index, body.Count, body.Path)
 	if !ok {
 		return nil, invalid("certificate of validator %d: a path of %d elements does not fit index %d of %d", signer, len(body.Path), body.Index, body.Count)
 	}
@@ -104,6 +104,7 @@ func (c *Certificate) Proof() (index, count uint64, path []common.Hash, signatur
 }
 
 // Encode returns the canonical bytes.
-func (c *Certificate) Encode() []byte {
-	return c.body.appendTo(make([]byte, 0, 80+33*len(c.body.Path)))
-}
+func (c *Certificate) Encode() []byte { return c.AppendTo(make([]byte, 0, 80+33*len(c.body.Path))) }
+
+// AppendTo appends the bytes of [Certificate.Encode] to dst.
+func (c *Certificate) AppendTo(dst []byte) []byte { return c.body.appendTo(dst) }

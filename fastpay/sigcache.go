@@ -1,8 +1,8 @@
 package fastpay
 
 import (
-	"crypto/sha256"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -14,34 +14,50 @@ const maxCachedSigs = 4_096
 // sigCache remembers verified batch signatures. The same batch arrives whole, as excerpts and as certificates, and its
 // signature costs more to verify than everything else. A nil cache remembers nothing. Safe for concurrent use.
 type sigCache struct {
-	onCheck func() // see [Verifier.OnCheck]; may be nil
+	onCheck func()                      // see [Verifier.OnCheck]; may be nil
+	hashes  atomic.Pointer[merkleCache] // nil until it is needed
 
 	mu         sync.Mutex
-	young, old map[common.Hash]struct{}
+	young, old map[signedRoot]struct{}
+}
+
+// signedRoot holds everything that determines whether a batch's signature is valid.
+type signedRoot struct {
+	committee     *Committee
+	signer, count int32
+	root          common.Hash
+	signature     [64]byte
 }
 
 // skipVerify is passed in place of a cache to skip signatures that this peer verified before it stored them.
 var skipVerify = new(sigCache)
 
-func newSigCache() *sigCache { return &sigCache{young: make(map[common.Hash]struct{})} }
+func newSigCache() *sigCache {
+	return &sigCache{young: make(map[signedRoot]struct{}), old: make(map[signedRoot]struct{})}
+}
+
+// merkle returns the hash functions for the roots of a committee's votes.
+func (r *sigCache) merkle(c *Committee) *merkleHasher {
+	plain := c.traits.merkle
+	if r == nil || r == skipVerify {
+		return plain
+	}
+	cache := r.hashes.Load()
+	if cache == nil || cache.plain != plain {
+		cache = newMerkleCache(plain)
+		r.hashes.Store(cache)
+	}
+	return &cache.merkleHasher
+}
 
 // verify reports whether a validator signed the root of a batch.
 func (r *sigCache) verify(c *Committee, signer, count int, root common.Hash, signature *[64]byte) bool {
-	digest := c.scheme.voteDigest(c, c.Key(signer), count, root)
-	if r == nil {
-		return c.scheme.verifyVote(c, signer, digest, *signature)
-	}
-	// The digest, the signature and the key determine the result.
-	var both [128]byte
-	copy(both[:], digest[:])
-	copy(both[32:], signature[:])
-	copy(both[96:], c.Key(signer))
-	key := common.Hash(sha256.Sum256(both[:]))
+	key := signedRoot{c, int32(signer), int32(count), root, *signature}
 	if r.has(key) {
 		return true
 	}
 	r.countCheck()
-	if !c.scheme.verifyVote(c, signer, digest, *signature) {
+	if !c.scheme.verifyVote(c, signer, c.scheme.voteDigest(c, c.Key(signer), count, root), *signature) {
 		return false
 	}
 	r.add(key)
@@ -54,7 +70,10 @@ func (r *sigCache) countCheck() {
 	}
 }
 
-func (r *sigCache) has(key common.Hash) bool {
+func (r *sigCache) has(key signedRoot) bool {
+	if r == nil {
+		return false
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, young := r.young[key]
@@ -62,11 +81,15 @@ func (r *sigCache) has(key common.Hash) bool {
 	return young || old
 }
 
-func (r *sigCache) add(key common.Hash) {
+func (r *sigCache) add(key signedRoot) {
+	if r == nil {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.young) >= maxCachedSigs/2 {
-		r.young, r.old = make(map[common.Hash]struct{}, maxCachedSigs/2), r.young
+		clear(r.old)
+		r.young, r.old = r.old, r.young
 	}
 	r.young[key] = struct{}{}
 }

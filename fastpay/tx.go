@@ -271,7 +271,7 @@ func SplitPayments(data []byte) ([][]byte, error) {
 
 // ParsePayment decodes and verifies one item of a tx message.
 func (r *Rules) ParsePayment(item []byte) (Payment, error) {
-	return NewVerifier(r, nil).ParsePayment(item)
+	return (&Verifier{rules: r, held: noMemory{}}).ParsePayment(item)
 }
 
 // parentError classifies an error in a parent's QC. An unknown committee or a differing network file is not the

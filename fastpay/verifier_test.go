@@ -52,7 +52,7 @@ func TestRootsAreVerifiedOnce(t *testing.T) {
 	equal(t, "another count", r.verify(n.c, 1, 6, root, &batch.signature), false)
 	equal(t, "another root", r.verify(n.c, 1, 5, common.Hash{1}, &batch.signature), false)
 	for i := range 3 * maxCachedSigs {
-		r.add(id(i))
+		r.add(signedRoot{root: id(i)})
 	}
 	if have := len(r.young) + len(r.old); have > maxCachedSigs {
 		t.Errorf("%d roots are remembered, %d may be", have, maxCachedSigs)

@@ -113,18 +113,23 @@ type syncItemBody struct {
 	Further      extensionFields `rlp:"tail"`
 }
 
-func (i *SyncItem) encode() []byte {
-	certificates := make([]rlp.RawValue, len(i.Certificates))
-	for n, c := range i.Certificates {
-		certificates[n] = c.Encode()
+// writeTo writes the item as a [syncItemBody].
+func (i *SyncItem) writeTo(w rlp.EncoderBuffer) {
+	var scratch [512]byte
+	item := w.List()
+	_, _ = w.Write(i.Tx.AppendTo(scratch[:0])) // writing to a buffer cannot fail
+	list := w.List()
+	for _, c := range i.Certificates {
+		_, _ = w.Write(c.AppendTo(scratch[:0]))
 	}
-	rejects := make([]rejectBody, len(i.Rejects))
+	w.ListEnd(list)
+	list = w.List()
 	for n := range i.Rejects {
-		rejects[n] = newRejectBody(&i.Rejects[n])
+		_, _ = w.Write(wire.Encode(newRejectBody(&i.Rejects[n])))
 	}
-	return wire.Encode(&syncItemBody{
-		Tx: i.Tx.Encode(), Certificates: wire.Encode(certificates), Rejects: wire.Encode(rejects), Stage: string(i.Stage),
-	})
+	w.ListEnd(list)
+	w.WriteString(string(i.Stage))
+	w.ListEnd(item)
 }
 
 // syncOverhead is an upper bound on the list headers and the cursor of a response with items.
@@ -133,10 +138,11 @@ const syncOverhead = 128
 // FitSync returns how many leading items fit into one response. A responder sends only those, and sets its cursor after
 // the last one.
 func FitSync(items []SyncItem) int {
-	size := syncOverhead
+	w := rlp.NewEncoderBuffer(nil)
+	defer w.Flush() // returns the buffer to its pool
 	for n := range items {
-		size += len(items[n].encode())
-		if n == MaxSyncItems || size > MaxSyncBytes {
+		items[n].writeTo(w)
+		if n == MaxSyncItems || syncOverhead+w.Size() > MaxSyncBytes {
 			return n
 		}
 	}
@@ -149,14 +155,17 @@ func (r *SyncResponse) encode() ([]byte, error) {
 		return nil, fmt.Errorf("sync response has %d items, %d names and a cursor of %d bytes: the limits are %d, %d and %d",
 			len(r.Items), len(r.Names), len(r.Next), MaxSyncItems, MaxSyncNames, MaxSyncCursor)
 	}
-	items := make([]rlp.RawValue, len(r.Items))
+	w := rlp.NewEncoderBuffer(nil)
+	defer w.Flush()
+	items := w.List()
 	for n := range r.Items {
 		if len(r.Items[n].Rejects) > maxSyncRejects || len(r.Items[n].Stage) > maxStage {
 			return nil, fmt.Errorf("sync response: payment %s has %d rejections and stage %q", r.Items[n].Tx.ID(), len(r.Items[n].Rejects), r.Items[n].Stage)
 		}
-		items[n] = r.Items[n].encode()
+		r.Items[n].writeTo(w)
 	}
-	data := wire.Encode(&syncResponseBody{Items: wire.Encode(items), Next: r.Next, More: r.More, Digests: r.Digests, Names: encodeNames(r.Names)})
+	w.ListEnd(items)
+	data := wire.Encode(&syncResponseBody{Items: w.ToBytes(), Next: r.Next, More: r.More, Digests: r.Digests, Names: encodeNames(r.Names)})
 	if len(data) > wire.Sync.MaxResponse {
 		return nil, fmt.Errorf("sync response has %d bytes, must have at most %d: trim it with FitSync", len(data), wire.Sync.MaxResponse)
 	}
