@@ -30,6 +30,17 @@ var serialStages = []serialStage{
 	{"chain follower", []string{"tempo.(*Follower).follow"}},
 }
 
+// allCores is work that a stage spreads over the cores. The stage's goroutine takes part in it, but its part shrinks with
+// each further core.
+var allCores = serialStage{functions: []string{"parallel.Pool.Each"}}
+
+// limits reports whether a stack, which starts at its leaf, shows work that only the stage can do. A lock that is taken
+// within parallel work still counts.
+func (s *serialStage) limits(stack []*profile.Location) bool {
+	i := slices.IndexFunc(stack, s.includes)
+	return i >= 0 && !slices.ContainsFunc(stack[:i], allCores.includes)
+}
+
 func (s *serialStage) includes(l *profile.Location) bool {
 	return slices.ContainsFunc(l.Line, func(line profile.Line) bool {
 		return slices.ContainsFunc(s.functions, func(f string) bool { return strings.Contains(line.Function.Name, f) })
@@ -49,7 +60,7 @@ func (s *serialSamples) add(p *profile.Profile) {
 	for _, sample := range p.Sample {
 		count, serial := sample.Value[0], int64(0)
 		for _, stage := range serialStages {
-			if slices.ContainsFunc(sample.Location, stage.includes) {
+			if stage.limits(sample.Location) {
 				s.byStage[stage.name] += count
 				serial = count
 			}

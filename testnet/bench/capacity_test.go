@@ -18,8 +18,9 @@ func TestBusiestStageLimitsTheProjection(t *testing.T) {
 	var samples serialSamples
 	require.Nil(t, samples.document(100))
 	samples.add(&profile.Profile{Sample: []*profile.Sample{
-		sample(70, "tx76.Recover"),
-		sample(15, "fastpay.(*Board).AddTx", "replica.(*Replica).Update"),
+		sample(60, "tx76.Recover"),
+		sample(10, "tx76.SignSecp256k1", "parallel.Pool.Each", "settle.(*Settler).Run"),
+		sample(15, "fastpay.(*Board).AddTx", "replica.(*Replica).Update", "parallel.Pool.Each"),
 		sample(5, "replica.(*Replica).Read", "settle.(*Settler).Run"),
 		sample(10, "settle.(*Settler).Run"),
 	}})
