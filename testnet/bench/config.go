@@ -24,6 +24,8 @@ type Config struct {
 	Vault bool
 	// Signers gives each validator a signer with its own database, which it reaches over TLS on loopback.
 	Signers bool
+	// Down is the number of validators that are stopped before the measurement. The others must form a quorum.
+	Down int
 	// Tell notifies the payees' applications of certified payments.
 	Tell bool
 	// Dir is the directory, on the disk to measure, in which the peers store their data. Everything is removed
@@ -63,6 +65,10 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%d accounts for %d clients: must be at least 2 and a multiple of the number of clients", c.Accounts, c.Clients)
 	case c.Aggregators < 0 || c.RoundTrip < 0:
 		return errors.New("aggregators and round trip must not be negative")
+	case c.Down < 0 || c.running() < quorumOf(c.Validators):
+		return fmt.Errorf("%d of %d validators down: must be between 0 and %d to leave a quorum", c.Down, c.Validators, c.Validators-quorumOf(c.Validators))
+	case c.Program != "" && c.Down > 0:
+		return errors.New("stopped validators can only be measured in one process")
 	case c.Program != "" && !c.kind().processes:
 		return errors.New("a network with a vault can only be measured in one process")
 	case c.Program != "" && c.Signers:
@@ -72,6 +78,9 @@ func (c *Config) Validate() error {
 	}
 	return nil
 }
+
+// running returns the number of validators that vote during the measurement.
+func (c *Config) running() int { return c.Validators - c.Down }
 
 func (c *Config) report(what string, done float64) {
 	if c.Report != nil {

@@ -42,6 +42,8 @@ type NetworkDocument struct {
 	Seconds     float64 `json:"seconds"`
 	// Block is the chain's ceiling for a vault; nil in ordinary accounts.
 	Block *BlockCeiling `json:"block_ceiling,omitempty"`
+	// Down is the number of Validators that were stopped.
+	Down int `json:"down,omitempty"`
 }
 
 // BlockCeiling is the number of vault payments that one block can settle, however fast they are certified.
@@ -144,7 +146,7 @@ type RowDocument struct {
 }
 
 func (c *Config) document(l Load) *NetworkDocument {
-	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling}
+	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling, c.Down}
 }
 
 // newDocument returns a document for this machine and the current time.

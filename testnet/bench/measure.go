@@ -123,7 +123,7 @@ func (m *measured) perSecond() float64 {
 // work describes the signatures that each payment required.
 func (m *measured) work() Work {
 	return Work{
-		Validators: m.cfg.Validators, Quorum: quorumOf(m.cfg.Validators), Batch: m.Usage.batch(), Apart: m.cfg.Clients > 1, Settled: m.cfg.Settle,
+		Validators: m.cfg.running(), Quorum: quorumOf(m.cfg.Validators), Batch: m.Usage.batch(), Apart: m.cfg.Clients > 1, Settled: m.cfg.Settle,
 	}
 }
 
@@ -134,7 +134,7 @@ func (m *measured) document(f *Floor) RunDocument {
 		Kind: kindQuiet, PerSecond: m.perSecond(), Ceiling: f.Signatures.Ceiling(w), Paid: m.Paid, Lost: m.Lost, Refused: m.Refused,
 		QC: m.QC.document(), Standing: m.Standing.document(), Told: m.Told.document(), After: m.After.document(),
 		CPU: each(us(u.CPU)), Allocated: each(float64(u.Allocated)), Sent: each(float64(u.Sent)), Messages: each(float64(u.Messages)),
-		Syncs: each(float64(u.Syncs)) / float64(m.cfg.Validators), Batch: w.Batch, Heap: m.Heap, SettleSeconds: m.Late.Seconds(), Certificates: m.certificates,
+		Syncs: each(float64(u.Syncs)) / float64(m.cfg.running()), Batch: w.Batch, Heap: m.Heap, SettleSeconds: m.Late.Seconds(), Certificates: m.certificates,
 		Seconds: m.For.Seconds(), Curve: m.curve(), Unnotified: m.Unnotified, Heaps: m.Heaps,
 	}
 	if m.cfg.Program != "" {

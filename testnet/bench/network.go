@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -120,7 +121,21 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	if err := n.payFirst(ctx); err != nil {
 		return nil, fmt.Errorf("first payments: %w", err)
 	}
+	if err := n.stopValidators(); err != nil {
+		return nil, err
+	}
 	return n, n.quiet(ctx)
+}
+
+// stopValidators stops [Config.Down] validators.
+func (n *Network) stopValidators() error {
+	for range n.cfg.Down {
+		i := slices.IndexFunc(n.net.Peers, func(p *testnet.Peer) bool { return p.Validator != nil })
+		if err := n.net.Remove(n.net.Peers[i].Name); err != nil {
+			return fmt.Errorf("stopping a validator: %w", err)
+		}
+	}
+	return nil
 }
 
 func (n *Network) config() testnet.Config {

@@ -52,6 +52,9 @@ func (d *Document) lead() string {
 	parts := []string{}
 	if n := d.Network; n != nil {
 		parts = append(parts, fmt.Sprintf("%d validators", n.Validators))
+		if n.Down > 0 {
+			parts = append(parts, fmt.Sprintf("%d of them down", n.Down))
+		}
 		if n.Accounts > 0 {
 			parts = append(parts, fmt.Sprintf("%d accounts on %d clients", n.Accounts, n.Clients))
 		}

@@ -42,6 +42,9 @@ func TestUnmeasurableConfigurationsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Config){
 		"0 validators":         func(c *Config) { c.Validators = 0 },
 		"0 clients":            func(c *Config) { c.Clients = 0 },
+		"to leave a quorum":    func(c *Config) { c.Down = 2 },
+		"-1 of 4 validators":   func(c *Config) { c.Down = -1 },
+		"stopped validators":   func(c *Config) { c.Down, c.Program = 1, "allegro" },
 		"a multiple of":        func(c *Config) { c.Accounts = 6 },
 		"must be at least 2":   func(c *Config) { c.Clients, c.Accounts = 1, 1 },
 		"must not be negative": func(c *Config) { c.RoundTrip = -1 },

@@ -50,6 +50,9 @@ func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
 		load = format.Plural(n.InFlight, "payment") + " in flight per account"
 	}
 	network := format.Plural(n.Validators, "validator")
+	if n.Down > 0 {
+		network += fmt.Sprintf(" (%d down)", n.Down)
+	}
 	if n.Accounts > 0 {
 		network += fmt.Sprintf(", %s on %s", format.Plural(n.Accounts, "account"), format.Plural(n.Clients, "client"))
 	}
