@@ -49,19 +49,24 @@ func TestBudgets(t *testing.T) {
 	for _, tc := range []struct {
 		lane   netfile.Lane
 		atOnce int
+		down   int // validators: 0 or 1
 		budget costs
 	}{
-		{netfile.PaymentLane, 1, costs{10_800, 790, 12_000, 8, 37, 25.9, 7.4}},
-		{netfile.PaymentLane, 64, costs{840, 150, 8_400, 0.32, 0.7, 6, 1.3}},
-		{netfile.VaultLane, 1, costs{12_200, 920, 12_000, 9, 37, 25.9, 6.7}},
-		{netfile.VaultLane, 64, costs{890, 155, 8_800, 0.34, 0.7, 6, 0.2}},
+		{netfile.PaymentLane, 1, 0, costs{10_800, 790, 12_000, 8, 37, 25.9, 7.4}},
+		{netfile.PaymentLane, 64, 0, costs{810, 145, 8_400, 0.32, 0.7, 6, 1.3}},
+		{netfile.PaymentLane, 64, 1, costs{1_050, 160, 8_400, 0.32, 0.55, 5, 1.45}},
+		{netfile.VaultLane, 1, 0, costs{12_200, 920, 12_000, 9, 37, 25.9, 6.7}},
+		{netfile.VaultLane, 64, 0, costs{850, 148, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
-		t.Run(fmt.Sprintf("%s, %d at once", tc.lane, tc.atOnce), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s, %d at once, %d down", tc.lane, tc.atOnce, tc.down), func(t *testing.T) {
 			runtime.GC()
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				const rounds = 16
 				n := startMetered(t, ctx, tc.lane, tc.atOnce)
 				defer n.close(t)
+				if tc.down > 0 {
+					require.NoError(t, n.Remove("grace"))
+				}
 				n.payRounds(t, ctx, 2) // an account's first payments cost more
 				before := n.costs(t)
 				n.payRounds(t, ctx, rounds)

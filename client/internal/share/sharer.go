@@ -3,7 +3,6 @@ package share
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -15,13 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-const (
-	// The remaining votes make it unnecessary to send a QC. A payee waits for them as long as the quorum took, within these
-	// bounds. With a fixed delay, payees would add the most work when the validators are busiest.
-	minVoteDelay, maxVoteDelay = 10 * time.Millisecond, time.Second
-	// retryPause is how long a validator that has not confirmed a QC receives no further one.
-	retryPause = time.Second
-)
+// retryPause is how long a validator that has not confirmed a QC receives no further one.
+const retryPause = time.Second
 
 // Replica is the payee's store of verified payments.
 type Replica interface {
@@ -38,77 +32,37 @@ type Network interface {
 }
 
 // Sharer sends the QCs of incoming payments to their voters, until so many have confirmed a QC that one of them is
-// honest: see [fastpay.Board.Shared]. Its maps are no larger than the Board.
+// honest: see [fastpay.Board.Shared]. Its maps are no larger than the Board and the committees.
 type Sharer struct {
 	replica Replica
 	sent    prometheus.Counter
-	due     wake.Signal // requests may be overdue
+	waiting *voteWait
 	answers chan answer
 
-	mu        sync.Mutex // guards the fields below
-	requested map[fastpay.ID]request
-	nextCheck time.Time
-	lag       wake.Lag // a busy payee may have the votes in its own queue
-
 	// The goroutine of Run owns these.
-	chains map[generation]*unsharedChain
-	busy   map[p2p.PeerID]bool // validators with a call in progress
+	chains  map[generation]*unsharedChain
+	busy    map[p2p.PeerID]time.Time         // the start of each request in progress
+	took    map[string]time.Duration         // the duration of the last request to each validator, by vote key
+	members map[common.Hash][]p2p.MemberInfo // by committee, until the peers change
 }
 
-// request is a payment that waits for its remaining votes.
-type request struct {
-	since time.Time
-	delay time.Duration // how long it waits while the CPUs are not saturated; 0 until the first check
-}
-
-// generation identifies a sequence of certified payments in which each QC also certifies the earlier payments.
-type generation struct {
-	lane, committee common.Hash
-	restart         uint64
-}
-
-func generationOf(tx *fastpay.Tx) generation {
-	return generation{tx.LaneID(), tx.CommitteeID(), tx.Envelope().Restart}
-}
-
-// unsharedChain is the highest payment of a generation that is not shared yet.
-type unsharedChain struct {
-	top       *fastpay.Tx
-	confirmed map[int]*fastpay.Tx // the highest payment whose QC each validator has confirmed, by signer index
-}
-
-// answer lists the payments whose QCs a validator has confirmed.
+// answer lists the payments whose QCs a validator has confirmed or refused.
 type answer struct {
-	from      p2p.MemberInfo
-	confirmed []*fastpay.Tx
+	from               p2p.MemberInfo
+	confirmed, refused []*fastpay.Tx
 }
 
 // New returns a Sharer that counts the payments that it sends in sent.
 func New(replica Replica, sent prometheus.Counter) *Sharer {
 	return &Sharer{
 		replica: replica, sent: sent,
-		due: wake.NewSignal(), answers: make(chan answer), requested: make(map[fastpay.ID]request),
-		chains: make(map[generation]*unsharedChain), busy: make(map[p2p.PeerID]bool),
+		waiting: newVoteWait(replica.QuorumTime), answers: make(chan answer), members: make(map[common.Hash][]p2p.MemberInfo),
+		chains: make(map[generation]*unsharedChain), busy: make(map[p2p.PeerID]time.Time), took: make(map[string]time.Duration),
 	}
 }
 
 // Share has a certified payment confirmed, unless the remaining votes arrive first. The caller must not hold the Board's lock.
-func (s *Sharer) Share(id fastpay.ID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.requested) == 0 {
-		s.scheduleCheck()
-	}
-	if _, known := s.requested[id]; !known {
-		s.requested[id] = request{since: time.Now()}
-	}
-}
-
-// scheduleCheck sets the timer for the next search for overdue requests. The caller holds mu.
-func (s *Sharer) scheduleCheck() {
-	s.nextCheck = time.Now().Add(minVoteDelay)
-	time.AfterFunc(minVoteDelay, s.due.Notify)
-}
+func (s *Sharer) Share(id fastpay.ID) { s.waiting.add(id) }
 
 // Run works until ctx ends or the store fails.
 func (s *Sharer) Run(ctx context.Context, network Network) error {
@@ -116,24 +70,26 @@ func (s *Sharer) Run(ctx context.Context, network Network) error {
 	defer calls.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	peersChanged := network.Changed()
 	for {
-		peersChanged := network.Changed()
-		for committee, chains := range s.open() {
-			for _, m := range network.Members(committee) {
-				if m.Peer == "" || s.busy[m.Peer] {
-					continue
-				}
-				if items := s.itemsFor(m.Index, chains); len(items) > 0 {
-					s.busy[m.Peer] = true
-					calls.Go(func() { s.confirm(ctx, network, m, items) })
-				}
-			}
+		s.checkAbsent(network)
+		requests, deferred := s.plan(network)
+		for _, r := range requests {
+			s.busy[r.Peer] = time.Now()
+			calls.Go(func() { s.confirm(ctx, network, r.MemberInfo, splitSubmits(r.items)[0]) })
+		}
+		var hedge <-chan time.Time
+		if deferred {
+			hedge = time.After(minHedge)
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
+		case <-hedge:
 		case <-peersChanged:
-		case <-s.due:
+			peersChanged = network.Changed()
+			clear(s.members)
+		case <-s.waiting.due:
 			s.takeRequests()
 		case reply := <-s.answers:
 			if err := s.count(reply); err != nil {
@@ -143,31 +99,24 @@ func (s *Sharer) Run(ctx context.Context, network Network) error {
 	}
 }
 
-// overdue removes and returns the requested payments whose remaining votes should have arrived.
-func (s *Sharer) overdue() (ids []fastpay.ID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.lag.Observe(s.nextCheck)
-	now := time.Now()
-	for id, r := range s.requested {
-		if r.delay == 0 {
-			r.delay = max(s.replica.QuorumTime(id), minVoteDelay)
-			s.requested[id] = r
-		}
-		if now.Sub(r.since) >= min(s.lag.Stretch(r.delay), maxVoteDelay) {
-			ids = append(ids, id)
-			delete(s.requested, id)
-		}
+// checkAbsent disables the wait for votes while a validator of the active committee is disconnected or cannot vote.
+func (s *Sharer) checkAbsent(network Network) {
+	var active *fastpay.Committee
+	s.replica.Read(func(b *fastpay.Board) { active = b.Rules().CommitteeAt(b.Finalized().Time) })
+	absent := func(m p2p.MemberInfo) bool { return !m.Votes() }
+	s.waiting.setSkip(slices.ContainsFunc(s.membersOf(network, active.ID()), absent))
+}
+
+func (s *Sharer) membersOf(network Network, committee common.Hash) []p2p.MemberInfo {
+	if s.members[committee] == nil {
+		s.members[committee] = network.Members(committee)
 	}
-	if len(s.requested) > 0 {
-		s.scheduleCheck()
-	}
-	return ids
+	return s.members[committee]
 }
 
 // takeRequests adds the overdue payments to their chains.
 func (s *Sharer) takeRequests() {
-	ids := s.overdue()
+	ids := s.waiting.overdue()
 	s.replica.Read(func(b *fastpay.Board) {
 		for _, id := range ids {
 			tx, held := b.Tx(id)
@@ -175,7 +124,8 @@ func (s *Sharer) takeRequests() {
 				continue
 			}
 			if chain := s.chains[generationOf(tx)]; chain == nil {
-				s.chains[generationOf(tx)] = &unsharedChain{top: tx, confirmed: make(map[int]*fastpay.Tx)}
+				now := time.Now()
+				s.chains[generationOf(tx)] = &unsharedChain{top: tx, confirmed: make(map[int]*fastpay.Tx), since: now, queued: now}
 			} else if chain.top.Seq() < tx.Seq() {
 				chain.top = tx
 			}
@@ -198,20 +148,23 @@ func (s *Sharer) open() map[common.Hash][]*unsharedChain {
 	return chains
 }
 
-// itemsFor returns one request with the QCs that a validator has voted for and not confirmed.
-func (s *Sharer) itemsFor(signer int, chains []*unsharedChain) (items []fastpay.Payment) {
-	s.replica.Read(func(b *fastpay.Board) {
-		for _, chain := range chains {
-			id := chain.top.ID()
-			if len(items) == fastpay.MaxPayments || chain.confirmed[signer] == chain.top || !b.Voted(id, signer) {
-				continue
+// plan returns the requests to send now, and reports whether others will be due later.
+func (s *Sharer) plan(network Network) (requests []recipient, deferred bool) {
+	for committee, chains := range s.open() {
+		recipients := s.recipients(s.membersOf(network, committee))
+		recipients = slices.DeleteFunc(recipients, func(r recipient) bool { // a validator can be in two committees
+			return slices.ContainsFunc(requests, func(other recipient) bool { return other.Peer == r.Peer })
+		})
+		// The validators must receive the same QCs if they do not all fit into one request.
+		slices.SortFunc(chains, func(a, b *unsharedChain) int { return cmp.Or(a.queued.Compare(b.queued), a.top.ID().Cmp(b.top.ID())) })
+		s.replica.Read(func(b *fastpay.Board) {
+			for _, chain := range chains {
+				deferred = assign(b, chain, recipients) || deferred
 			}
-			if qc, held := b.QC(id); held {
-				items = append(items, fastpay.Payment{Tx: chain.top, Parents: []*fastpay.QC{qc}})
-			}
-		}
-	})
-	return splitSubmits(items)[0]
+		})
+		requests = append(requests, slices.DeleteFunc(recipients, func(r recipient) bool { return len(r.items) == 0 })...)
+	}
+	return requests, deferred
 }
 
 // confirm submits QCs to a validator. A validator stores an item's QCs before it returns its vote, so the vote confirms them.
@@ -220,6 +173,8 @@ func (s *Sharer) confirm(ctx context.Context, network Network, to p2p.MemberInfo
 	for i, result := range s.submit(ctx, network, to, items) {
 		if result.Certificate != nil {
 			reply.confirmed = append(reply.confirmed, items[i].Tx)
+		} else {
+			reply.refused = append(reply.refused, items[i].Tx)
 		}
 	}
 	if len(reply.confirmed) == 0 && wake.Sleep(ctx, retryPause) != nil {
@@ -233,7 +188,13 @@ func (s *Sharer) confirm(ctx context.Context, network Network, to p2p.MemberInfo
 
 // count records a validator's confirmations. Errors come from the store.
 func (s *Sharer) count(reply answer) error {
+	s.took[string(reply.from.Key)] = time.Since(s.busy[reply.from.Peer])
 	delete(s.busy, reply.from.Peer)
+	for _, tx := range reply.refused {
+		if chain := s.chains[generationOf(tx)]; chain != nil {
+			chain.queued = time.Now() // it must not hold up the others
+		}
+	}
 	return s.replica.Update(func(b *fastpay.Board) {
 		for _, tx := range reply.confirmed {
 			chain := s.chains[generationOf(tx)]
@@ -242,21 +203,10 @@ func (s *Sharer) count(reply answer) error {
 				continue
 			}
 			chain.confirmed[reply.from.Index] = tx
-			if shared := chain.highestShared(committee); shared != nil {
+			if shared := chain.highestShared(committee); shared != nil && !b.Shared(shared.ID()) {
+				chain.since, chain.queued = time.Now(), time.Now()
 				b.NoteShared(shared.ID())
 			}
 		}
 	})
-}
-
-// highestShared returns the highest payment that more weight has confirmed than can be dishonest, or nil.
-func (u *unsharedChain) highestShared(c *fastpay.Committee) *fastpay.Tx {
-	var weight uint64
-	descending := func(x, y int) int { return cmp.Compare(u.confirmed[y].Seq(), u.confirmed[x].Seq()) }
-	for _, signer := range slices.SortedFunc(maps.Keys(u.confirmed), descending) {
-		if weight += c.Weight(signer); weight > c.Total()-c.Quorum() {
-			return u.confirmed[signer]
-		}
-	}
-	return nil
 }
