@@ -89,9 +89,12 @@ func (b *Board) revert(number uint64) {
 		l := recent[len(recent)-1]
 		recent = recent[:len(recent)-1]
 		l.lane.ensureSlot(l.seq).use = nil
-		l.lane.nonce = min(l.lane.nonce, l.seq)
+		l.lane.nonce = l.lane.knownNonce()
 		l.lane.holding = nil
 		l.lane.countHoles()
+		if l.lane.unread() { // there was no reason to read it while all its payments had outcomes
+			b.raiseQuestion(l.lane)
+		}
 		b.markSlotChanged(l.lane, l.seq)
 		l.lane.dropIfEmpty(l.seq)
 		b.forgetLane(l.lane)
@@ -108,6 +111,17 @@ func (b *Board) dropUnmatched(drop func(block uint64) bool) {
 			b.chain.unmatched[id] = left
 		}
 	}
+}
+
+// knownNonce returns the lowest nonce that agrees with the lane's outcomes. The slots below a reverted outcome need not be used:
+// the same reorg may have removed transactions that the Board had missed.
+func (l *laneRecords) knownNonce() uint64 {
+	for _, s := range slices.Backward(l.slots) {
+		if s.use != nil {
+			return max(s.seq+1, l.finalNonce)
+		}
+	}
+	return l.finalNonce
 }
 
 // countHoles recounts the lane's holes, which is necessary only after a reorg.

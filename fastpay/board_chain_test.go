@@ -637,6 +637,37 @@ func TestMissedSlotsAreReadBeforeTheyAreFinal(t *testing.T) {
 	equal(t, "ready after the reorg", w.Ready(tx.ID()), false)
 }
 
+// A reorg removes two blocks, of which the Board had the outcome in only the second.
+func TestReorgFreesAMissedSlot(t *testing.T) {
+	n := newNetwork4(t)
+	m := newModel(n, 1_100, 20)
+	w, first := newWatcher(m), n.pay(t, 0, 1, 10)
+	noError(t, m.mine(5, includes(first)))
+	m.states[1].outcomes[0].Partial = true
+	w.follow(0)
+	noError(t, w.AddQC(n.qc(t, first)))
+	noError(t, m.mine(5, includes(n.pay(t, 0, 2, 10, on(first)))))
+	w.follow(0)
+	w.revert(1)
+	w.ask()
+	equal(t, "unread", w.Unread(first.ID()), false)
+	equal(t, "ready", w.Ready(first.ID()), true)
+}
+
+// A lane is not read for a payment that arrives after its block, until a reorg removes that block.
+func TestLaneIsReadAfterItsOnlyOutcomeIsReverted(t *testing.T) {
+	n := newNetwork4(t)
+	m := newModel(n, 1_100, 20)
+	w, tx := newWatcher(m), n.pay(t, 0, 1, 10)
+	noError(t, m.mine(5, includes(tx)))
+	w.follow(0)
+	noError(t, w.AddQC(n.qc(t, tx)))
+	w.ask()
+	w.revert(1)
+	w.ask()
+	equal(t, "unread", w.Unread(tx.ID()), false)
+}
+
 func TestHoldsLanesOfItsPayments(t *testing.T) {
 	n := newNetwork4(t)
 	b := n.newBoard(nil)
