@@ -209,8 +209,25 @@ func (c *Client) run(ctx context.Context) error {
 	return c.assembly.Run(ctx, tasks...)
 }
 
+// toleratedOutcomes is the number of other accounts' payments in a block that a wallet reads without narrowing its follower, about
+// 40 KB of logs. Narrowing costs a payee another request for each new payer.
+const toleratedOutcomes = 64
+
+// narrowFollower keeps the wallet's reads from growing with the network's traffic, if its follower supports that.
+func (c *Client) narrowFollower() {
+	follower, ok := c.cfg.Follower.(interface{ Narrow(tempo.Narrowing) })
+	if !ok {
+		return
+	}
+	follower.Narrow(tempo.Narrowing{Tolerated: toleratedOutcomes, Senders: func(limit int) (senders []common.Address, ok bool) {
+		c.replica.Read(func(b *fastpay.Board) { senders, ok = b.Senders(limit) })
+		return senders, ok
+	}})
+}
+
 // followChain passes chain updates to the Board and to the client's components.
 func (c *Client) followChain(ctx context.Context) error {
+	c.narrowFollower()
 	return c.cfg.Follower.Run(ctx, func(u tempo.Update) error {
 		peer.Advance(c.replica, u)
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)

@@ -266,7 +266,7 @@ func (b *Board) forgetLane(lane *laneRecords) {
 func (b *Board) lane(tx *Tx) *laneRecords {
 	lane, ok := b.lanes[tx.lane]
 	if !ok {
-		lane = &laneRecords{lane: tx.Lane(), id: tx.lane, since: b.chain.finalized.Number}
+		lane = &laneRecords{lane: tx.Lane(), id: tx.lane, since: b.chain.finalized.Number, skipped: b.chain.skipped}
 		b.lanes[tx.lane] = lane
 		unmatched := b.chain.unmatched[tx.lane]
 		delete(b.chain.unmatched, tx.lane)

@@ -17,6 +17,9 @@ type ChainView struct {
 	// Reverted is the number of the first block that a reorg has removed, or 0. Outcomes replace the outcomes from that
 	// block on.
 	Reverted uint64
+	// Senders are the accounts for which Outcomes is complete, or nil for all accounts. If it is set, the cost of the update is
+	// linear in the number of lanes.
+	Senders *tx76.Accounts
 }
 
 // chainRecords holds a Board's chain state, other than the state of individual lanes.
@@ -32,6 +35,8 @@ type chainRecords struct {
 	// unmatched are outcomes in non-final blocks for lanes without stored payments. They are kept for a payment that
 	// arrives after its block.
 	unmatched map[common.Hash][]tx76.Outcome
+	// skipped is the latest block of the last update that did not cover all senders, or nil.
+	skipped *Block
 	// toQuery are the lanes that may have to be read from the node: see [Board.Questions].
 	toQuery map[*laneRecords]struct{}
 	raised  uint64 // see [Board.QuestionsRaised]
@@ -67,6 +72,7 @@ func (b *Board) ApplyChain(v ChainView) {
 	if v.Finalized.Number >= b.chain.finalized.Number {
 		b.chain.finalized = v.Finalized
 	}
+	b.markSkipped(&v)
 	for i := range v.Outcomes {
 		b.NoteOutcome(v.Outcomes[i])
 	}
@@ -76,7 +82,9 @@ func (b *Board) ApplyChain(v ChainView) {
 }
 
 // unread reports whether the lane's state has yet to be read from the node.
-func (l *laneRecords) unread() bool { return l.readAt == (Block{}) || len(l.missed) > 0 }
+func (l *laneRecords) unread() bool {
+	return l.readAt == (Block{}) || len(l.missed) > 0 || l.skipped != nil
+}
 
 // revert drops the outcomes of the blocks from number on.
 func (b *Board) revert(number uint64) {
@@ -327,6 +335,9 @@ type LaneQuestion struct {
 	Balance bool
 	// Urgent is set if a promised or certified payment waits for the answer.
 	Urgent bool
+	// Skipped, unless it is zero, is a block after the finalized one at which the nonce must also be read: see
+	// [Board.NoteSkippedNonce].
+	Skipped Block
 }
 
 // raiseQuestion records a new reason to read a lane from the node.
@@ -373,8 +384,11 @@ func (b *Board) Questions(max int) []LaneQuestion {
 	})
 	out := make([]LaneQuestion, min(len(open), max))
 	for i := range out {
-		l := open[i].lane.lane
-		out[i] = LaneQuestion{l, l.NonceKey(open[i].rec.committee), open[i].lane.holdingWanted, open[i].rec.protected()}
+		lane, rec := open[i].lane, open[i].rec
+		out[i] = LaneQuestion{Lane: lane.lane, NonceKey: lane.lane.NonceKey(rec.committee), Balance: lane.holdingWanted, Urgent: rec.protected()}
+		if lane.skipped != nil && lane.skipped.Number > b.chain.finalized.Number {
+			out[i].Skipped = *lane.skipped
+		}
 	}
 	return out
 }
@@ -434,6 +448,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 	if b.chain.following && at.Number >= max(lane.readAt.Number, lane.since, b.chain.since) {
 		lane.readAt = at
 		b.dropMissed(lane, func(m missedUse) bool { return m.block <= at.Number })
+		b.clearSkipped(lane, at)
 	}
 	if lane.holes > 0 {
 		for _, s := range lane.slots {

@@ -3,7 +3,7 @@ package fastpay
 import "slices"
 
 // missedUse is a slot that a block has used before the Board had payments of its lane. The chain follower does not read
-// the outcomes of such lanes.
+// the outcomes of such lanes. After skipped blocks, block is only an upper bound.
 type missedUse struct{ block, seq uint64 }
 
 // markMissed makes a lane unread until the slot's outcome is known, or the lane is read at that block or a later one.
@@ -14,12 +14,18 @@ func (b *Board) markMissed(lane *laneRecords, m missedUse) {
 	b.raiseQuestion(lane)
 }
 
-// dropMissed removes missed slots from a lane. If that ends the wait for the lane, its pending payments have changed.
+// dropMissed removes missed slots from a lane.
 func (b *Board) dropMissed(lane *laneRecords, drop func(missedUse) bool) {
 	if len(lane.missed) == 0 {
 		return
 	}
-	if lane.missed = slices.DeleteFunc(lane.missed, drop); lane.unread() {
+	lane.missed = slices.DeleteFunc(lane.missed, drop)
+	b.markIfRead(lane)
+}
+
+// markIfRead marks the pending payments of a lane as changed if the wait for the lane has ended.
+func (b *Board) markIfRead(lane *laneRecords) {
+	if lane.unread() {
 		return
 	}
 	lane.missed = nil

@@ -186,6 +186,7 @@ type laneRecords struct {
 	holes      int         // slots below nonce with payments whose outcome is not known
 	hasExpired bool        // a payment had expired unexecuted by readAt
 	missed     []missedUse // after readAt
+	skipped    *Block      // the newest block that may have used the lane unnoticed, or nil
 	carried    []carriedCitation
 	view       laneView
 	remnant    *Remnant // nil until it was needed

@@ -1,9 +1,9 @@
 package tempo
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -57,6 +57,7 @@ const (
 const (
 	nonceLogs          = iota
 	vaultLogs          // balance changes and exits in the vault
+	vaultCreditLogs    // credits of the followed accounts, if vaultLogs covers only some senders
 	newVaultLogs       // vault creations anywhere on the chain
 	registryLogs       // changes in the policy registry
 	tokenPolicyLogs    // a token changed its policy or was paused or unpaused
@@ -74,23 +75,31 @@ type logQuery struct {
 
 // readBlocks returns the blocks with the given headers, including their outcomes. In the same requests it reads the
 // balance changes of the blocks that become final, which may be new blocks or blocks of the window up to the fork
-// point. The amount read depends only on the followed accounts, not on the blocks' other transactions.
+// point. Transactions outside the payment network add nothing to the logs that are read.
 func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, final uint64, now time.Time) ([]block, error) {
 	known := f.followedAccounts()
+	senders := f.narrowing.choose(len(headers), known)
 	blocks := make([]block, len(headers))
 	var queries []logQuery
 	for i := range blocks {
 		b := &blocks[i]
-		*b = block{Header: headers[i].Header, seen: now, bloom: headers[i].bloom}
+		*b = block{Header: headers[i].Header, seen: now, bloom: headers[i].bloom, senders: senders}
 		queries = append(queries, f.queriesForNewBlock(b)...)
 	}
 	kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]
-	if err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(kept, final, known)...)); err != nil {
+	err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(kept, final, known)...))
+	if senders == nil {
+		f.narrowing.observe(blocks, known, err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	// The remaining queries depend on the new blocks' outcomes.
 	queries = queries[:0]
 	for i := range blocks {
+		if len(senders.List()) > maxFilterAccounts { // they came from several queries
+			slices.SortStableFunc(blocks[i].outcomes, func(a, b tx76.Outcome) int { return cmp.Compare(a.TxIndex, b.TxIndex) })
+		}
 		queries = append(queries, f.chain.source.outcomeQueries(f, &blocks[i])...)
 	}
 	if err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(blocks, final, known)...)); err != nil {
@@ -154,8 +163,14 @@ func (b *block) accountQueries(kind int, filter logFilter, position int) []logQu
 	return queries
 }
 
-// nonceLogSize is the approximate length of a NonceIncremented log in JSON.
-const nonceLogSize = 600
+// addressWords returns the topics that name a set of accounts.
+func addressWords(accounts *tx76.Accounts) []common.Hash {
+	words := make([]common.Hash, len(accounts.List()))
+	for i, a := range accounts.List() {
+		words[i] = addressWord(a)
+	}
+	return words
+}
 
 // apply applies the query's result to its block.
 func (q *logQuery) apply(result json.RawMessage) error {
@@ -164,7 +179,7 @@ func (q *logQuery) apply(result json.RawMessage) error {
 	case senderTransferLogs:
 		return b.applyTransferLogs(result)
 	case nonceLogs:
-		b.outcomes = slices.Grow(b.outcomes, len(result)/nonceLogSize)
+		return b.applyNonceLogs(result)
 	}
 	return b.eachLog(result, func(log *types.Log) error { return b.applyLog(q.kind, log) })
 }
@@ -185,17 +200,8 @@ func (b *block) eachLog(result json.RawMessage, visit func(*types.Log) error) er
 
 func (b *block) applyLog(kind int, log *types.Log) error {
 	switch kind {
-	case nonceLogs:
-		use, ok := parseNonceOutcome(log, b.Header)
-		if !ok {
-			return errors.New("a log of the nonce precompile is not a NonceIncremented event")
-		}
-		if n := len(b.outcomes); n > 0 && b.outcomes[n-1].TxIndex >= use.TxIndex {
-			return errors.New("the logs are out of order")
-		}
-		b.outcomes = append(b.outcomes, use)
-	case vaultLogs:
-		return b.applyVaultLog(log)
+	case vaultLogs, vaultCreditLogs:
+		return b.applyVaultLog(kind, log)
 	case registryLogs, tokenPolicyLogs, newVaultLogs:
 		b.policies.add(log)
 	case sentLogs, receivedLogs:

@@ -127,6 +127,7 @@ type Follower struct {
 	backingsAt      common.Hash // the final block at which backings were last read
 	span            int         // blocks read per poll, 1 to cfg.MaxRange
 	fastGrowthLimit int         // span doubles up to this value and then grows by one, because a larger span has failed
+	narrowing       narrowing
 
 	mu       sync.Mutex // guards the fields below
 	status   Status

@@ -190,6 +190,7 @@ func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Up
 		f.chain.opts.Logger.Warnw("chain reorganisation replaced blocks", "first", cut[0].Number, "last", cut[len(cut)-1].Number)
 	}
 	for _, b := range added {
+		update.Senders = update.Senders.And(b.senders)
 		if b.Number > update.Finalized.Number {
 			f.chain.cacheOutcomes(b.outcomes, update.Finalized.Number)
 		}
@@ -201,7 +202,7 @@ func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Up
 		update.PoliciesChanged = update.PoliciesChanged || b.policies.global
 		update.PoliciesOf = append(update.PoliciesOf, b.policies.addresses...)
 		update.Leaving = append(update.Leaving, b.leaving...)
-		update.Followed = update.Followed.And(b.accounts)
+		update.Followed = update.Followed.And(b.accounts).And(b.senders)
 		update.blooms = append(update.blooms, b.bloom)
 		f.chain.cacheOutcomes(b.outcomes, b.Number)
 		f.chain.storeOutcomes(b.outcomes)

@@ -82,6 +82,9 @@ func TestUpdatesKeepALaneCorrectAfterOneRead(t *testing.T) {
 					c := n.inProcess(t, Options{})
 					f, err := NewFollower(c, FollowerConfig{Tokens: []common.Address{token}, Scope: Readers, Holds: holds, NonceKeys: func() []uint256.Int { return []uint256.Int{laneKey} }})
 					require.NoError(t, err)
+					if seed%2 == 1 {
+						f.Narrow(Narrowing{Senders: func(int) ([]common.Address, bool) { return nil, true }})
+					}
 					r := &reader{t: t, n: n, chain: c, wanted: []common.Address{account(1), account(2)}, lanes: make(map[common.Address]*Account)}
 					ctx, cancel := context.WithCancel(t.Context())
 					done := make(chan error, 1)

@@ -106,16 +106,17 @@ func (s tokenSource) completeOutcomes(ctx context.Context, outcomes []tx76.Outco
 	return s.chain.readReceipts(ctx, pointers(outcomes))
 }
 
-func (tokenSource) newBlockQueries(f *Follower, b *block) []logQuery {
-	uses := nonceFilter()
+func (s tokenSource) newBlockQueries(f *Follower, b *block) []logQuery {
+	var keys []common.Hash
 	if f.cfg.NonceKeys != nil {
-		var keys []common.Hash
 		for _, key := range f.cfg.NonceKeys() {
 			keys = append(keys, key.Bytes32())
 		}
-		uses.Topics = append(uses.Topics, nil, keys)
 	}
-	return []logQuery{{block: b, kind: nonceLogs, logFilter: uses}}
+	if b.senders == nil {
+		return []logQuery{{block: b, kind: nonceLogs, logFilter: s.outcomeFilter(nil, keys)}}
+	}
+	return b.accountQueries(nonceLogs, s.outcomeFilter(addressWords(b.senders), keys), 1)
 }
 
 func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery {
@@ -127,10 +128,7 @@ func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accou
 	case b.accounts == nil:
 		return []logQuery{{block: b, kind: sentLogs, logFilter: filter}}
 	}
-	holders := make([]common.Hash, len(b.accounts.List()))
-	for i, a := range b.accounts.List() {
-		holders[i] = addressWord(a)
-	}
+	holders := addressWords(b.accounts)
 	sent, received := filter, filter
 	sent.Topics = append(slices.Clip(sent.Topics), slices.DeleteFunc(slices.Clone(holders), b.debits.covers))
 	received.Topics = append(slices.Clip(received.Topics), nil, holders)
@@ -174,6 +172,26 @@ func (s tokenSource) completeBlocks(ctx context.Context, blocks []block) error {
 		return err
 	}
 	return s.chain.describeReverts(ctx, unread)
+}
+
+// nonceLogSize is the approximate length of a NonceIncremented log in JSON.
+const nonceLogSize = 600
+
+// applyNonceLogs adds an outcome to the block for each log in an eth_getLogs result.
+func (b *block) applyNonceLogs(result json.RawMessage) error {
+	first := len(b.outcomes)
+	b.outcomes = slices.Grow(b.outcomes, len(result)/nonceLogSize)
+	return b.eachLog(result, func(log *types.Log) error {
+		use, ok := parseNonceOutcome(log, b.Header)
+		if !ok {
+			return errors.New("a log of the nonce precompile is not a NonceIncremented event")
+		}
+		if n := len(b.outcomes); n > first && b.outcomes[n-1].TxIndex >= use.TxIndex {
+			return errors.New("the logs are out of order")
+		}
+		b.outcomes = append(b.outcomes, use)
+		return nil
+	})
 }
 
 // applyTransferLogs adds the senders' transfers in an eth_getLogs result to the block's outcomes and debits.

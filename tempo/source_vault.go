@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -97,12 +98,17 @@ func (vaultSource) parseOutcome(log *types.Log, block Header) (tx76.Outcome, boo
 func (vaultSource) completeOutcomes(context.Context, []tx76.Outcome) error { return nil }
 
 // newBlockQueries also looks for new vaults anywhere on the chain, because a valid payee may have become a vault.
-func (s vaultSource) newBlockQueries(_ *Follower, b *block) []logQuery {
-	moves := logFilter{Address: []common.Address{s.chain.opts.Vault}, Topics: [][]common.Hash{{topicMoved, topicMovedV2, topicExiting}}}
-	return []logQuery{
-		{block: b, kind: vaultLogs, logFilter: moves},
-		{block: b, kind: newVaultLogs, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}},
+func (s vaultSource) newBlockQueries(f *Follower, b *block) []logQuery {
+	vault := []common.Address{s.chain.opts.Vault}
+	moves := logFilter{Address: vault, Topics: [][]common.Hash{{topicMoved, topicMovedV2, topicExiting}}}
+	created := logQuery{block: b, kind: newVaultLogs, logFilter: logFilter{Topics: [][]common.Hash{{topicAppointed}}}}
+	if b.senders == nil {
+		return []logQuery{{block: b, kind: vaultLogs, logFilter: moves}, created}
 	}
+	b.accounts = f.followedAccounts()
+	moves.Topics = append(moves.Topics, nil, addressWords(b.senders)) // the payer of a move, or the owner who exits
+	credits := logFilter{Address: vault, Topics: [][]common.Hash{{topicMoved, topicMovedV2}, nil, nil, addressWords(b.accounts)}}
+	return slices.Concat(b.accountQueries(vaultLogs, moves, 2), b.accountQueries(vaultCreditLogs, credits, 3), []logQuery{created})
 }
 
 func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []logQuery { return nil }

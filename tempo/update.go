@@ -34,6 +34,9 @@ type Update struct {
 
 	// Outcomes lists the outcomes of the blocks that became canonical with this update, in chain order.
 	Outcomes []tx76.Outcome
+	// Senders is the set of accounts for which Outcomes is complete. It is nil, for all accounts, without [Follower.Narrow].
+	// Otherwise, the outcomes of one transaction are in order only for each sender.
+	Senders *tx76.Accounts
 
 	// Touched lists, without duplicates, the accounts whose balance in a followed token or whose 2D nonce changed in
 	// the newly final blocks. Only these accounts need to be read again at Finalized.
@@ -61,8 +64,8 @@ type Update struct {
 	// They must be read again, regardless of Balances.
 	Leaving []common.Address
 
-	// Followed is the set of accounts for which Balances is complete, or nil for all accounts. Cached state of any
-	// other account is no longer valid.
+	// Followed is the set of accounts for which Balances and FinalOutcomes are complete, or nil for all accounts. Cached
+	// state of any other account is no longer valid.
 	Followed *tx76.Accounts
 
 	blooms []*types.Bloom // of the newly final blocks

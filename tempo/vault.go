@@ -121,7 +121,7 @@ func (m *vaultMove) outcome(log *types.Log, block Header) tx76.Outcome {
 }
 
 // applyVaultLog applies a Moved or Exiting log to the block.
-func (b *block) applyVaultLog(log *types.Log) error {
+func (b *block) applyVaultLog(kind int, log *types.Log) error {
 	if len(log.Topics) == 3 && log.Topics[0] == topicExiting {
 		b.leaving = append(b.leaving, topicAddress(log, 2))
 		b.changes.accounts.add(topicAddress(log, 2))
@@ -131,15 +131,21 @@ func (b *block) applyVaultLog(log *types.Log) error {
 	if !ok {
 		return errors.New("a log of the vault is malformed")
 	}
+	t := Transfer{Token: m.token, From: m.from, To: m.to, Amount: m.amount}
+	if kind == vaultCreditLogs {
+		b.changes.received(&t)
+		return nil
+	}
 	if m.id != (common.Hash{}) {
 		b.outcomes = append(b.outcomes, m.outcome(log, b.Header))
 	} else if m.to == (common.Address{}) {
 		b.leaving = append(b.leaving, m.from) // includes payouts, at the cost of one extra read
 	}
-	t := Transfer{Token: m.token, From: m.from, To: m.to, Amount: m.amount}
 	debit := t
 	debit.Amount.Add(&m.amount, &m.fee)
 	b.changes.sent(&debit) // ignores the zero address
-	b.changes.received(&t)
+	if b.senders == nil {
+		b.changes.received(&t)
+	}
 	return nil
 }

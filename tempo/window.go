@@ -18,6 +18,7 @@ type block struct {
 	Header
 	seen     time.Time // when this process first saw it
 	outcomes []tx76.Outcome
+	senders  *tx76.Accounts // the accounts for which outcomes is complete; nil for all
 	changes  accountChanges
 	debits   senderDebits     // added to changes when the block becomes final
 	leaving  []common.Address // accounts that requested an exit from the vault or withdrew from it

@@ -14,9 +14,11 @@ import (
 	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/peer"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/testnet/internal/narrow"
 	"github.com/stretchr/testify/require"
 )
 
@@ -29,12 +31,14 @@ func TestCoveredPaymentIsAcceptedBeforeTheBlock(t *testing.T) {
 	for seed := range *notificationSeeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			inBubble(t, func(t *testing.T, ctx context.Context) { payBetweenBlocks(t, ctx, seed) })
+			for _, narrowed := range []bool{false, true} {
+				inBubble(t, func(t *testing.T, ctx context.Context) { payBetweenBlocks(t, ctx, seed, narrowed) })
+			}
 		})
 	}
 }
 
-func payBetweenBlocks(t *testing.T, ctx context.Context, seed uint64) {
+func payBetweenBlocks(t *testing.T, ctx context.Context, seed uint64, narrowed bool) {
 	random := rand.New(rand.NewPCG(seed, 3))
 	lane, lag := []netfile.Lane{netfile.PaymentLane, netfile.VaultLane}[seed%2], (seed+1)%3
 	accounts, delays := testnet.SceneAccounts(4), make(map[string]time.Duration)
@@ -47,13 +51,18 @@ func payBetweenBlocks(t *testing.T, ctx context.Context, seed uint64) {
 			cfg.Fees = netfile.DefaultFees(lane)
 		}
 		cfg.EditChain = func(c *devchain.Config) { c.FinalityLag = lag }
-		cfg.EditClient = func(_ string, c *client.Config) { c.Policy = acceptance.Policy{{At: fastpay.StageCertified}} }
+		cfg.EditClient = func(_ string, c *client.Config) {
+			c.Policy = acceptance.Policy{{At: fastpay.StageCertified}}
+			if narrowed {
+				c.Follower = narrow.Often(c.Follower.(*peer.Follower))
+			}
+		}
 		cfg.DialEmbedded = func(name string, chain *devchain.Chain, options tempo.Options) *tempo.Chain {
 			return tempo.NewInProcess(delayed(chain.Handler(), delays[name]), chain.Client(), options)
 		}
 	})
 	defer v.close(t)
-	t.Log(lane, "finality lag", lag, "delays of the nodes", delays)
+	t.Log(lane, "finality lag", lag, "delays of the nodes", delays, "narrowed", narrowed)
 
 	for range 30 {
 		wallets := v.Clients()

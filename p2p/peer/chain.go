@@ -97,7 +97,7 @@ func Prunes(ctx context.Context, chain *tempo.Chain) (bool, error) {
 func Advance(r *replica.Replica, u tempo.Update) {
 	r.Advance(fastpay.ChainView{
 		Latest: fastpay.Block(u.Latest), Finalized: fastpay.Block(u.Finalized),
-		Outcomes: u.Outcomes, Reverted: u.Reverted,
+		Outcomes: u.Outcomes, Reverted: u.Reverted, Senders: u.Senders,
 	}, u.LatestSeen)
 }
 

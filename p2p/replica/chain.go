@@ -11,7 +11,7 @@ import (
 )
 
 // LaneReader reads single lanes from the peer's chain node. The replica uses it for slots that were used before this
-// peer saw the blocks.
+// peer saw the blocks. After an update with [fastpay.ChainView.Senders], it reads nonces concurrently.
 type LaneReader interface {
 	// NonceAt returns a lane's next nonce at a block.
 	NonceAt(ctx context.Context, number uint64, hash common.Hash, owner common.Address, nonceKey uint256.Int) (uint64, error)
@@ -95,30 +95,58 @@ func (c *chainReader) readLanes(ctx context.Context, at fastpay.Block, lanes []t
 	return nonces, holdings, err
 }
 
-// readBalances returns the balances of the ordinary accounts that closures wait for, by the index of the question. It stops
-// at the first error.
-func (c *chainReader) readBalances(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) (map[int]uint256.Int, error) {
-	byToken := make(map[common.Address][]int)
+func lanesOf(questions []fastpay.LaneQuestion) []tx76.Lane {
+	lanes := make([]tx76.Lane, len(questions))
 	for i, q := range questions {
-		if q.Balance && c.balances != nil {
-			byToken[q.Lane.Asset] = append(byToken[q.Lane.Asset], i)
+		lanes[i] = tx76.Lane{Owner: q.Lane.Sender, NonceKey: q.NonceKey}
+	}
+	return lanes
+}
+
+// readBalances returns the balances of the ordinary accounts that closures wait for, by the index of the question.
+func (c *chainReader) readBalances(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) (map[int]uint256.Int, error) {
+	tokenOf := func(q fastpay.LaneQuestion) (common.Address, bool) {
+		return q.Lane.Asset, q.Balance && c.balances != nil
+	}
+	return readGroups(questions, tokenOf, func(token common.Address, group []fastpay.LaneQuestion) ([]uint256.Int, error) {
+		owners := make([]common.Address, len(group))
+		for i, q := range group {
+			owners[i] = q.Lane.Sender
+		}
+		return c.balances.BalancesAt(ctx, at.Number, at.Hash, token, owners)
+	})
+}
+
+// readSkipped returns the nonces at the questions' skipped blocks, by the index of the question.
+func (c *chainReader) readSkipped(ctx context.Context, questions []fastpay.LaneQuestion) (map[int]uint64, error) {
+	blockOf := func(q fastpay.LaneQuestion) (fastpay.Block, bool) { return q.Skipped, q.Skipped != fastpay.Block{} }
+	return readGroups(questions, blockOf, func(at fastpay.Block, group []fastpay.LaneQuestion) ([]uint64, error) {
+		return c.NoncesAt(ctx, at.Number, at.Hash, lanesOf(group))
+	})
+}
+
+// readGroups calls read for each group of questions with the same key, and returns the values by the index of the question. It
+// omits the questions without a key, and stops at the first error.
+func readGroups[K comparable, V any](
+	questions []fastpay.LaneQuestion, keyOf func(fastpay.LaneQuestion) (K, bool), read func(K, []fastpay.LaneQuestion) ([]V, error),
+) (map[int]V, error) {
+	groups, indexes := make(map[K][]fastpay.LaneQuestion), make(map[K][]int)
+	for i, q := range questions {
+		if key, ok := keyOf(q); ok {
+			groups[key], indexes[key] = append(groups[key], q), append(indexes[key], i)
 		}
 	}
-	balances := make(map[int]uint256.Int)
-	for token, indexes := range byToken {
-		owners := make([]common.Address, len(indexes))
-		for j, i := range indexes {
-			owners[j] = questions[i].Lane.Sender
-		}
-		read, err := c.balances.BalancesAt(ctx, at.Number, at.Hash, token, owners)
+	values := make(map[int]V)
+	for key, group := range groups {
+		results, err := read(key, group)
 		if err != nil {
-			return balances, err
+			return values, err
 		}
-		for j, i := range indexes {
-			balances[i] = read[j]
+		for j, i := range indexes[key] {
+			values[i] = results[j]
 		}
 	}
-	return balances, nil
+	return values, nil
 }
 
 // eachBalance implements [BalancesReader] with one request per account.

@@ -100,15 +100,13 @@ func (r *Replica) hasNewBlock() bool { return len(r.newBlock) > 0 }
 
 // answer reads lanes at a block, and then the outcomes of their used slots that are still unknown.
 func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) error {
-	lanes := make([]tx76.Lane, len(questions))
-	for i, q := range questions {
-		lanes[i] = tx76.Lane{Owner: q.Lane.Sender, NonceKey: q.NonceKey}
-	}
 	var balances map[int]uint256.Int
-	var unread error
+	var skipped map[int]uint64
+	var balancesErr, skippedErr error
 	var reading sync.WaitGroup
-	reading.Go(func() { balances, unread = r.chain.readBalances(ctx, at, questions) })
-	nonces, holdings, err := r.chain.readLanes(ctx, at, lanes)
+	reading.Go(func() { balances, balancesErr = r.chain.readBalances(ctx, at, questions) })
+	reading.Go(func() { skipped, skippedErr = r.chain.readSkipped(ctx, questions) })
+	nonces, holdings, err := r.chain.readLanes(ctx, at, lanesOf(questions))
 	if reading.Wait(); err != nil {
 		return err
 	}
@@ -116,6 +114,9 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 	if err := r.Update(func(b *fastpay.Board) {
 		for i, q := range questions {
 			slots = appendSlots(slots, q, b.NoteNonce(q.Lane, nonces[i], at))
+		}
+		for i, nonce := range skipped {
+			b.NoteSkippedNonce(questions[i].Lane, nonce, questions[i].Skipped)
 		}
 		for i, h := range holdings {
 			b.NoteHolding(questions[i].Lane, h, at)
@@ -126,7 +127,7 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 	}); err != nil {
 		return err
 	}
-	errs := []error{unread}
+	errs := []error{balancesErr, skippedErr}
 	for ; len(slots) > 0 && !r.hasNewBlock(); slots = slots[min(len(slots), maxQuestions):] {
 		errs = append(errs, r.readOutcomes(ctx, at, true, slots[:min(len(slots), maxQuestions)]))
 	}

@@ -194,6 +194,9 @@ func (p *plan) blocks(n uint64) time.Duration { return time.Duration(p.seconds(n
 // evicts reports whether peers keep few finished payments. No run reaches the default limit.
 func (p *plan) evicts() bool { return p.seed%7 == 6 }
 
+// narrows reports whether wallets read only their own lanes in most blocks. No run has enough payments to cause that.
+func (p *plan) narrows() bool { return p.seed%5 == 3 }
+
 // lean returns the limits of a wallet or an aggregator. In some seeds only these evict, so validators can still supply the
 // payments that they have missed.
 func (p *plan) lean(limits fastpay.BoardLimits) fastpay.BoardLimits {

@@ -21,6 +21,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/testnet/internal/narrow"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
@@ -181,6 +182,9 @@ func (w *world) config() testnet.Config {
 	cfg.EditClient = func(name string, c *client.Config) {
 		h := w.host(name)
 		c.Board = w.lean(w.board)
+		if w.narrows() {
+			c.Follower = narrow.Often(c.Follower.(*peer.Follower))
+		}
 		c.Policy, c.Deliverer, h.boot().store = policies[h.wallet.policy], w.newReceiver(h), c.Store
 		if h.boot().key = c.Key; h.wallet.frugal {
 			first := c.Rules.Committees()[0]

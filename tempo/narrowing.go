@@ -1,0 +1,90 @@
+package tempo
+
+import (
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+)
+
+// Narrowing lets a [Follower] omit the outcomes of other accounts while the network is busy. A wallet would otherwise read a log
+// for every payment in the network.
+type Narrowing struct {
+	// Senders returns the accounts whose outcomes are required, or false if there are more than limit. The accounts of the scope
+	// [Readers] are always included.
+	Senders func(limit int) ([]common.Address, bool)
+	// Tolerated is the number of other outcomes in a block up to which the follower continues to read all of them.
+	Tolerated int
+}
+
+// Narrow enables narrowing for a follower with the scope [Readers]. Call it before [Follower.Run]. The caller must then take
+// [Update.Senders] into account.
+func (f *Follower) Narrow(n Narrowing) { f.narrowing.Narrowing = n }
+
+const (
+	// accountsPerLog is the number of accounts in a log filter that are as large as one log in a response.
+	accountsPerLog = 8
+	// failedLogs is the number of unneeded logs that is assumed after a failed read, whose response may have been too large.
+	failedLogs = 10_000
+)
+
+// narrowing decides which blocks are read for some senders only. Listing the senders also takes bandwidth, and a narrowed block
+// does not show whether the network is still busy. So the unneeded logs of a complete block become a budget for such lists, and
+// the next complete block is read when that is used up. The lists never cost more than those logs did.
+type narrowing struct {
+	Narrowing
+	budget int // in accounts
+}
+
+// choose returns the senders to read in a number of new blocks, or nil for all. followed are the accounts of the scope.
+func (n *narrowing) choose(blocks int, followed *tx76.Accounts) *tx76.Accounts {
+	if blocks == 0 {
+		return nil
+	}
+	senders := n.required(followed, n.budget/blocks)
+	if senders != nil {
+		n.budget -= blocks * max(len(senders.List()), 1)
+	}
+	return senders
+}
+
+// observe renews the budget after an attempt to read complete blocks.
+func (n *narrowing) observe(blocks []block, followed *tx76.Accounts, err error) {
+	if len(blocks) == 0 {
+		return
+	}
+	if err != nil {
+		if !IsAbsent(err) { // a reorganisation says nothing about the size
+			n.budget = accountsPerLog * failedLogs
+		}
+		return
+	}
+	n.budget = 0
+	outcomes := blocks[len(blocks)-1].outcomes
+	excess := len(outcomes) - n.Tolerated
+	senders := n.required(followed, accountsPerLog*excess)
+	if senders == nil {
+		return
+	}
+	for i := range outcomes {
+		if senders.Has(outcomes[i].Sender) {
+			excess--
+		}
+	}
+	n.budget = accountsPerLog * excess
+}
+
+// required returns the senders whose outcomes are required, or nil if there are more than limit.
+func (n *narrowing) required(followed *tx76.Accounts, limit int) *tx76.Accounts {
+	if n.Senders == nil || followed == nil || limit <= 0 {
+		return nil
+	}
+	held, ok := n.Senders(limit)
+	senders := slices.Concat(held, followed.List())
+	slices.SortFunc(senders, common.Address.Cmp)
+	if senders = slices.Compact(senders); !ok || len(senders) > limit {
+		return nil
+	}
+	return tx76.NewAccounts(senders...)
+}
