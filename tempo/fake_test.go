@@ -285,11 +285,12 @@ func (n *fakeNode) enter(method string) error {
 // wireHeader and wireReceipt are the JSON forms of a block and a receipt.
 type (
 	wireHeader struct {
-		Number     *hexutil.Uint64 `json:"number"`
-		Hash       *common.Hash    `json:"hash"`
-		ParentHash *common.Hash    `json:"parentHash"`
-		Timestamp  *hexutil.Uint64 `json:"timestamp"`
-		LogsBloom  types.Bloom     `json:"logsBloom"`
+		Number       *hexutil.Uint64 `json:"number"`
+		Hash         *common.Hash    `json:"hash"`
+		ParentHash   *common.Hash    `json:"parentHash"`
+		Timestamp    *hexutil.Uint64 `json:"timestamp"`
+		LogsBloom    types.Bloom     `json:"logsBloom"`
+		Transactions []common.Hash   `json:"transactions,omitempty"`
 	}
 	wireReceipt struct {
 		TxHash    common.Hash     `json:"transactionHash"`

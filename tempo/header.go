@@ -32,11 +32,12 @@ type Header struct {
 	Time   uint64 // Unix time in seconds
 }
 
-// rpcHeader is the decoded result of eth_getBlockByNumber or eth_getBlockByHash.
+// rpcHeader is the decoded result of a request for a block or its header.
 type rpcHeader struct {
 	Header
 	found    bool // the node has the block
 	complete bool // every field of Header was present
+	large    bool // the result listed more than maxListedBytes of transactions
 
 	// bloom is the block's log filter, or nil if the node omitted it.
 	bloom *types.Bloom
@@ -65,6 +66,10 @@ func (h *rpcHeader) read(d *jx.Decoder) error {
 		case "logsBloom":
 			h.bloom = new(types.Bloom)
 			return wire.Hex(d, h.bloom[:])
+		case "transactions":
+			list, err := d.Raw()
+			h.large = len(list) > maxListedBytes
+			return err
 		}
 		return d.Skip()
 	})
@@ -119,12 +124,8 @@ func (c *Chain) HeadersUpTo(ctx context.Context, last uint64, count int) ([]Head
 
 // headersByTag reads the headers with the given tags in one request.
 func (c *Chain) headersByTag(ctx context.Context, tags ...Tag) ([]rpcHeader, error) {
-	headers := make([]rpcHeader, len(tags))
-	queries := make([]query, len(tags))
-	for i, tag := range tags {
-		queries[i] = blockQuery(tag, &headers[i])
-	}
-	if err := c.batch(ctx, queries); err != nil {
+	headers, err := readHeaders(ctx, c, byNumber, tags)
+	if err != nil {
 		return nil, err
 	}
 	for i, tag := range tags {
@@ -142,12 +143,12 @@ func (c *Chain) headersByTag(ctx context.Context, tags ...Tag) ([]rpcHeader, err
 // headersByNumber returns the canonical headers from..to, inclusive. The chain may be reorganised during the read, so
 // the caller must check that they are linked.
 func (c *Chain) headersByNumber(ctx context.Context, from, to uint64) ([]rpcHeader, error) {
-	headers := make([]rpcHeader, to-from+1)
-	queries := make([]query, len(headers))
-	for i := range headers {
-		queries[i] = blockQuery(hexutil.Uint64(from+uint64(i)), &headers[i])
+	numbers := make([]hexutil.Uint64, to-from+1)
+	for i := range numbers {
+		numbers[i] = hexutil.Uint64(from + uint64(i))
 	}
-	if err := c.batch(ctx, queries); err != nil {
+	headers, err := readHeaders(ctx, c, byNumber, numbers)
+	if err != nil {
 		return nil, err
 	}
 	for i := range headers {
@@ -164,12 +165,8 @@ func (c *Chain) headersByNumber(ctx context.Context, from, to uint64) ([]rpcHead
 
 // headersByHash returns the headers with the given hashes, canonical or not.
 func (c *Chain) headersByHash(ctx context.Context, hashes []common.Hash) ([]rpcHeader, error) {
-	headers := make([]rpcHeader, len(hashes))
-	queries := make([]query, len(hashes))
-	for i, hash := range hashes {
-		queries[i] = query{"eth_getBlockByHash", []any{hash, false}, &headers[i]}
-	}
-	if err := c.batch(ctx, queries); err != nil {
+	headers, err := readHeaders(ctx, c, byHash, hashes)
+	if err != nil {
 		return nil, err
 	}
 	for i, hash := range hashes {

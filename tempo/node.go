@@ -32,6 +32,11 @@ type node struct {
 	// logRange estimates how many blocks the node accepts in one eth_getLogs call. It adapts like batch.
 	logRange atomic.Uint64
 
+	// headersOnly is set while headers are requested without their blocks' transactions.
+	headersOnly atomic.Bool
+	// probeAfter is the Unix time before which the node's support for that is not checked again.
+	probeAfter atomic.Int64
+
 	// identified is set once the node is known to be on the same chain as the others.
 	identified atomic.Bool
 	// suspendedUntil is the Unix time until which other working nodes are preferred.

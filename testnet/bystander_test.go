@@ -6,7 +6,7 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"net/http"
-	"sync/atomic"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,19 +22,42 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// meteredWriter counts the bytes of a response.
-type meteredWriter struct {
-	http.ResponseWriter
-	bytes *atomic.Int64
+// sizedNode records the size of a node's largest response. The number of responses depends on the timing of polls.
+type sizedNode struct {
+	node http.Handler
+
+	mu      sync.Mutex
+	largest int
 }
 
-func (w meteredWriter) Write(p []byte) (int, error) {
-	w.bytes.Add(int64(len(p)))
+type sizedWriter struct {
+	http.ResponseWriter
+	size int
+}
+
+func (w *sizedWriter) Write(p []byte) (int, error) {
+	w.size += len(p)
 	return w.ResponseWriter.Write(p)
 }
 
-// Alice's accounts pay Bob 300 times in each block. Carol reads hardly more than in an idle network, accepts a payment from one
-// of these accounts before its block, and can then spend exactly her balance.
+func (n *sizedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	sized := &sizedWriter{ResponseWriter: w}
+	n.node.ServeHTTP(sized, r)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.largest = max(n.largest, sized.size)
+}
+
+// take returns the largest size since the last call.
+func (n *sizedNode) take() (size int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	size, n.largest = n.largest, 0
+	return size
+}
+
+// Alice's accounts pay Bob 300 times in each block. After the first, Carol reads none of these payments. She still accepts a
+// payment from one of the accounts before its block, and can then spend exactly her balance.
 func TestWalletsReadsDoNotGrowWithTheNetwork(t *testing.T) {
 	t.Parallel()
 	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
@@ -46,19 +69,18 @@ func TestWalletsReadsDoNotGrowWithTheNetwork(t *testing.T) {
 
 func standBy(t *testing.T, ctx context.Context, lane netfile.Lane) {
 	var keys []*ecdsa.PrivateKey
-	var received atomic.Int64
+	var carols sizedNode
 	v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
 		cfg.Manual, cfg.Lane, cfg.Aggregators, cfg.MoreAccounts = true, lane, 0, 15
 		keys = cfg.MoreKeys("alice")
 		cfg.EditChain = func(c *devchain.Config) { c.FinalityLag = 1 }
 		cfg.EditClient = func(_ string, c *client.Config) { c.Policy = acceptance.Policy{{At: fastpay.StageCertified}} }
 		cfg.DialEmbedded = func(name string, chain *devchain.Chain, options tempo.Options) *tempo.Chain {
-			return tempo.NewInProcess(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if name == "carol" {
-					w = meteredWriter{w, &received}
-				}
-				chain.Handler().ServeHTTP(w, r)
-			}), chain.Client(), options)
+			if name != "carol" {
+				return chain.Dial(options)
+			}
+			carols.node = chain.Handler()
+			return tempo.NewInProcess(&carols, chain.Client(), options)
 		}
 	})
 	defer v.close(t)
@@ -69,29 +91,26 @@ func standBy(t *testing.T, ctx context.Context, lane netfile.Lane) {
 		require.NoError(t, err)
 		return id
 	}
-	// block returns the bytes that Carol receives in the second after a block.
-	block := func(payments int) int64 {
+	// block returns the size of the largest response to Carol after a block.
+	block := func(payments int) int {
 		var ids []fastpay.ID
 		for i := range payments {
 			ids = append(ids, pay(keys[i%len(keys)], bob))
 		}
 		time.Sleep(3 * time.Second) // in virtual time, for the submissions
-		received.Store(0)
+		carols.take()
 		_, err := v.Chain.Mine()
 		require.NoError(t, err)
 		time.Sleep(time.Second)
 		for _, id := range ids {
 			require.Equal(t, fastpay.StageIncluded, stage(bob, id))
 		}
-		return received.Load()
+		return carols.take()
 	}
 	payNow(t, ctx, carol, bob, 1) // from here on, she derives her balance from logs
 	block(len(keys))
-	block(0)
-	idle, first, second := block(0), block(300), block(300)
-	t.Log("bytes when idle:", idle, "after the first busy block:", first, "after the second:", second)
-	require.Greater(t, first, 10*idle)
-	require.Less(t, second, 2*idle)
+	require.Greater(t, block(300), 300*600, "a log for each payment")
+	require.Less(t, block(300), 300*30, "neither a log nor a hash for each payment")
 
 	require.True(t, acceptsWithin(t, carol, pay(keys[0], carol), time.Second))
 	payNow(t, ctx, carol, bob, 1)

@@ -2,6 +2,7 @@ package devchain
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -118,6 +119,24 @@ func (a *ethAPI) blockByNumber(number rpc.BlockNumber) (jsonChunks, error) {
 func (a *ethAPI) GetBlockByHash(hash common.Hash, full bool) *blockJSON {
 	if b := a.chain.blockByHash(hash); b != nil {
 		return newBlockJSON(b, full)
+	}
+	return nil
+}
+
+// GetHeaderByNumber returns a block's header, or null if it does not exist yet.
+func (a *ethAPI) GetHeaderByNumber(number rpc.BlockNumber) (jsonChunks, error) {
+	b, err := a.chain.byNumber(number)
+	if err != nil || b == nil {
+		return jsonNull, err
+	}
+	written, err := json.Marshal(newHeaderJSON(b))
+	return jsonChunks{written}, err
+}
+
+// GetHeaderByHash returns a block's header, or null if there is none with that hash.
+func (a *ethAPI) GetHeaderByHash(hash common.Hash) *headerJSON {
+	if b := a.chain.blockByHash(hash); b != nil {
+		return new(newHeaderJSON(b))
 	}
 	return nil
 }

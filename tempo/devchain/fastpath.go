@@ -125,6 +125,12 @@ func (j *fastRequest) readCall(s *server, d *jx.Decoder) bool {
 			return false
 		}
 		call.query = func() (jsonChunks, error) { return eth.blockByNumber(number) }
+	case "eth_getHeaderByNumber":
+		var numbers []rpc.BlockNumber
+		if json.Unmarshal(params, &numbers) != nil || len(numbers) != 1 {
+			return false
+		}
+		call.query = func() (jsonChunks, error) { return eth.GetHeaderByNumber(numbers[0]) }
 	default:
 		return false
 	}

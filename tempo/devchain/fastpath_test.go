@@ -76,6 +76,8 @@ func TestServeOften(t *testing.T) {
 		{call("1", "eth_getTransactionReceipt", `["`+crypto.Keccak256Hash(common.FromHex(pay(1))).Hex()+`"]`), true},
 		{call("1", "eth_getTransactionReceipt", `["`+common.Hash{}.Hex()+`"]`), true},
 		{call("1", "eth_getTransactionReceipt", `["0x1"]`), false},
+		{"[" + call("1", "eth_getHeaderByNumber", `["latest"]`) + "," + call("2", "eth_getHeaderByNumber", `["0x63"]`) + "]", true},
+		{call("1", "eth_getHeaderByNumber", `["latest",false]`), false},
 		{call("1", "eth_getBlockByNumber", `["latest",true]`), false},
 		{call("1", "eth_getBlockByNumber", `["latest"]`), false},
 		{call("null", "eth_getLogs", `[{}]`), false},
