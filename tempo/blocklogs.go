@@ -88,9 +88,7 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 	}
 	kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]
 	err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(kept, final, known)...))
-	if senders == nil {
-		f.narrowing.observe(blocks, known, err)
-	}
+	f.narrowing.observe(blocks, known, err)
 	if err != nil {
 		return nil, err
 	}

@@ -36,13 +36,16 @@ func readHeaders[Ref any](ctx context.Context, c *Chain, methods headerMethods, 
 		return c.batch(ctx, queries)
 	}
 	if n.headersOnly.Load() {
-		err := read(methods.header)
-		if err == nil || ctx.Err() != nil {
+		switch err := read(methods.header); {
+		case err == nil && slices.ContainsFunc(headers, func(h rpcHeader) bool { return !h.complete }):
+			// Only the standard method is trusted to report a missing block.
+		case err == nil || ctx.Err() != nil:
 			return headers, err
-		}
-		// A proxy's refusal of the method can look like an outage, but a retry would double the wait in a real one.
-		if n.headersOnly.Store(false); errors.Is(err, ErrUnreachable) {
-			return nil, err
+		default:
+			// A proxy's refusal of the method can look like an outage, but a retry would double the wait in a real one.
+			if n.headersOnly.Store(false); errors.Is(err, ErrUnreachable) {
+				return nil, err
+			}
 		}
 	}
 	if err := read(methods.block, false); err != nil {

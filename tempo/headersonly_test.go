@@ -56,6 +56,8 @@ func TestHeadersOfLargeBlocksAreReadAlone(t *testing.T) {
 		readThree("small blocks", 3, 0)
 		eth.transactions = 300
 		readThree("large blocks", 1, 3)
+		eth.edit = func(h *wireHeader) error { h.Hash = &common.Hash{}; return nil }
+		readThree("incomplete headers", 3, 3)
 
 		eth.edit = func(*wireHeader) error { return rpcError{code: codeUnknownMethod, message: "Method not found"} }
 		readThree("the method is removed", 3, 1)

@@ -49,30 +49,35 @@ func (n *narrowing) choose(blocks int, followed *tx76.Accounts) *tx76.Accounts {
 	return senders
 }
 
-// observe renews the budget after an attempt to read complete blocks.
+// observe updates the budget after an attempt to read blocks. A node may refuse long responses or long filters, so each
+// failure changes the kind of the next attempt.
 func (n *narrowing) observe(blocks []block, followed *tx76.Accounts, err error) {
-	if len(blocks) == 0 {
+	if len(blocks) == 0 || IsAbsent(err) { // a reorganisation says nothing about sizes
 		return
 	}
-	if err != nil {
-		if !IsAbsent(err) { // a reorganisation says nothing about the size
-			n.budget = accountsPerLog * failedLogs
-		}
-		return
+	switch last := &blocks[len(blocks)-1]; {
+	case last.senders == nil && err == nil:
+		n.budget = accountsPerLog * n.surplus(last.outcomes, followed)
+	case last.senders == nil:
+		n.budget = accountsPerLog * failedLogs
+	case err != nil:
+		n.budget = 0
 	}
-	n.budget = 0
-	outcomes := blocks[len(blocks)-1].outcomes
-	excess := len(outcomes) - n.Tolerated
-	senders := n.required(followed, accountsPerLog*excess)
+}
+
+// surplus returns the number of a complete block's outcomes that are neither required nor tolerated.
+func (n *narrowing) surplus(outcomes []tx76.Outcome, followed *tx76.Accounts) int {
+	count := len(outcomes) - n.Tolerated
+	senders := n.required(followed, accountsPerLog*count)
 	if senders == nil {
-		return
+		return 0
 	}
 	for i := range outcomes {
 		if senders.Has(outcomes[i].Sender) {
-			excess--
+			count--
 		}
 	}
-	n.budget = accountsPerLog * excess
+	return max(count, 0)
 }
 
 // required returns the senders whose outcomes are required, or nil if there are more than limit.

@@ -76,7 +76,7 @@ func TestOutcomesOfSeveralFiltersAreInChainOrder(t *testing.T) {
 }
 
 // A wallet on a slow link, or with a node that limits its responses, may never get all logs of a block.
-func TestBlockThatIsTooLargeIsNarrowed(t *testing.T) {
+func TestFailedReadSwitchesNarrowing(t *testing.T) {
 	for _, refusal := range []rpcError{{code: codeTimeout, message: "timeout"}, {code: -32602, message: "query exceeds max results"}} {
 		n := newFakeNode(t)
 		f, read := narrowed(t, n, account(1))
@@ -92,5 +92,11 @@ func TestBlockThatIsTooLargeIsNarrowed(t *testing.T) {
 		_, err := f.poll(t.Context(), rpcHeader{})
 		require.Error(t, err)
 		require.EqualValues(t, 2, read().Finalized.Number, refusal.message)
+
+		n.extend(paymentsFrom(account(1), 1)...)
+		_, err = f.poll(t.Context(), rpcHeader{})
+		require.Error(t, err)
+		n.script(func() { n.fail = nil })
+		require.Nil(t, read().Senders, "the node may have refused the list of senders")
 	}
 }
