@@ -128,7 +128,7 @@ func nameOfCall(method string, params []any) string {
 	if method == "eth_getLogs" && strings.Contains(strings.ToLower(fmt.Sprint(params)), strings.ToLower(tempo.FeeManager.Hex()[2:])) {
 		return gasPaid
 	}
-	if method == "eth_getHeaderByNumber" || method == "eth_getBlockByNumber" && len(params) > 0 && (params[0] == "latest" || params[0] == "finalized") {
+	if (method == "eth_getHeaderByNumber" || method == "eth_getBlockByNumber") && len(params) > 0 && (params[0] == "latest" || params[0] == "finalized") {
 		return headPoll
 	}
 	return method
