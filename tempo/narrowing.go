@@ -25,16 +25,20 @@ func (f *Follower) Narrow(n Narrowing) { f.narrowing.Narrowing = n }
 const (
 	// accountsPerLog is the number of accounts in a log filter that are as large as one log in a response.
 	accountsPerLog = 8
-	// failedLogs is the number of unneeded logs that is assumed after a failed read, whose response may have been too large.
-	failedLogs = 10_000
+	// A read of complete blocks may fail because its response is too large, or merely because of an outage. The first failure
+	// therefore narrows only firstRetry reads. Each further one multiplies that by retryGrowth, up to maxFailedBudget accounts.
+	firstRetry      = 64
+	retryGrowth     = 8
+	maxFailedBudget = 10_000 * accountsPerLog
 )
 
 // narrowing decides which blocks are read for some senders only. Listing the senders also takes bandwidth, and a narrowed block
 // does not show whether the network is still busy. So the unneeded logs of a complete block become a budget for such lists, and
-// the next complete block is read when that is used up. The lists never cost more than those logs did.
+// the next complete block is read when that is used up.
 type narrowing struct {
 	Narrowing
 	budget int // in accounts
+	retry  int // the reads that the last failure has narrowed; 0 once a complete block has been read
 }
 
 // choose returns the senders to read in a number of new blocks, or nil for all. followed are the accounts of the scope.
@@ -44,10 +48,13 @@ func (n *narrowing) choose(blocks int, followed *tx76.Accounts) *tx76.Accounts {
 	}
 	senders := n.required(followed, n.budget/blocks)
 	if senders != nil {
-		n.budget -= blocks * max(len(senders.List()), 1)
+		n.budget -= listCost(blocks, senders)
 	}
 	return senders
 }
+
+// listCost returns the part of the budget that a narrowed read uses.
+func listCost(blocks int, senders *tx76.Accounts) int { return blocks * max(len(senders.List()), 1) }
 
 // observe updates the budget after an attempt to read blocks. A node may refuse long responses or long filters, so each
 // failure changes the kind of the next attempt.
@@ -57,9 +64,11 @@ func (n *narrowing) observe(blocks []block, followed *tx76.Accounts, err error) 
 	}
 	switch last := &blocks[len(blocks)-1]; {
 	case last.senders == nil && err == nil:
-		n.budget = accountsPerLog * n.surplus(last.outcomes, followed)
+		n.budget, n.retry = accountsPerLog*n.surplus(last.outcomes, followed), 0
 	case last.senders == nil:
-		n.budget = accountsPerLog * failedLogs
+		cost := listCost(len(blocks), n.required(followed, maxFailedBudget))
+		n.retry = min(max(firstRetry, retryGrowth*n.retry), maxFailedBudget/cost)
+		n.budget = n.retry * cost
 	case err != nil:
 		n.budget = 0
 	}

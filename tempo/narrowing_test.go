@@ -81,14 +81,7 @@ func TestFailedReadSwitchesNarrowing(t *testing.T) {
 		n := newFakeNode(t)
 		f, read := narrowed(t, n, account(1))
 		n.extend(paymentsFrom(account(3), 1)...)
-		n.script(func() {
-			n.fail = func(method string) error {
-				if method == "eth_getLogs" {
-					return refusal
-				}
-				return nil
-			}
-		})
+		n.script(func() { n.fail = failing(refusal, "eth_getLogs") })
 		_, err := f.poll(t.Context(), rpcHeader{})
 		require.Error(t, err)
 		require.EqualValues(t, 2, read().Finalized.Number, refusal.message)
@@ -99,4 +92,34 @@ func TestFailedReadSwitchesNarrowing(t *testing.T) {
 		n.script(func() { n.fail = nil })
 		require.Nil(t, read().Senders, "the node may have refused the list of senders")
 	}
+}
+
+// An outage must not narrow a wallet for long, and a node that never returns a complete block must not be asked often.
+func TestRepeatedFailuresNarrowForLonger(t *testing.T) {
+	n := newFakeNode(t)
+	f, read := narrowed(t, n, account(1), account(2))
+	failOnce := func() {
+		t.Helper()
+		n.extend(paymentsFrom(account(1), 1)...)
+		n.script(func() { n.fail = failing(rpcError{code: codeTimeout, message: "timeout"}, "eth_getLogs") })
+		_, err := f.poll(t.Context(), rpcHeader{})
+		require.Error(t, err)
+		n.script(func() { n.fail = nil })
+		u, err := f.poll(t.Context(), rpcHeader{})
+		require.NoError(t, err)
+		require.NotNil(t, u.Senders)
+	}
+	for _, reads := range []int{64, 512} {
+		failOnce()
+		for range reads - 1 {
+			require.NotNil(t, read().Senders)
+		}
+	}
+	require.Nil(t, read().Senders)
+
+	failOnce()
+	for range 64 - 1 {
+		require.NotNil(t, read().Senders)
+	}
+	require.Nil(t, read().Senders, "the complete block has reset the growth")
 }
