@@ -57,12 +57,15 @@ func readHeaders[Ref any](ctx context.Context, c *Chain, methods headerMethods, 
 	return headers, nil
 }
 
-// probeHeaders sets headersOnly if a node returns a known header that way. A failure does not count for failover.
+// probeHeaders sets headersOnly if a node returns a known header that way. A failure does not count for failover. The timeout is
+// short, because the caller waits and a proxy may ignore the request.
 func (c *Chain) probeHeaders(ctx context.Context, n *node, known *rpcHeader) {
 	now := c.opts.Now()
 	if after := n.probeAfter.Load(); now.Unix() < after || !n.probeAfter.CompareAndSwap(after, now.Add(probePause).Unix()) {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, c.opts.RequestTimeout/5)
+	defer cancel()
 	var h rpcHeader
 	_, errs := c.exchangeWith(ctx, n, []query{{byNumber.header, []any{hexutil.Uint64(known.Number)}, &h}})
 	n.headersOnly.Store(errs[0] == nil && h.Header == known.Header && h.bloom != nil)

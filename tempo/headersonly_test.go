@@ -27,6 +27,11 @@ func (s *listingEth) GetBlockByNumber(tag string, _ bool) (*wireHeader, error) {
 	return h, err
 }
 
+func (s *listingEth) GetHeaderByHash(hash common.Hash) (*wireHeader, error) {
+	s.headers++
+	return s.eth.GetBlockByHash(hash, false)
+}
+
 func (s *listingEth) GetHeaderByNumber(tag string) (*wireHeader, error) {
 	s.headers++
 	h, err := s.eth.GetBlockByNumber(tag, false)
@@ -71,5 +76,25 @@ func TestHeadersOfLargeBlocksAreReadAlone(t *testing.T) {
 		eth.edit = nil
 		time.Sleep(probePause)
 		readThree("the method is back", 1, 3)
+
+		want := n.extend()
+		found, err := c.headersByHash(t.Context(), []common.Hash{want.Hash})
+		require.NoError(t, err)
+		require.Equal(t, want, found[0].Header)
+		require.Equal(t, 4, eth.headers, "the request by hash")
+	})
+}
+
+func TestIgnoredProbeDelaysAReadBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, release := newFakeNode(t), make(chan struct{})
+		defer close(release)
+		eth := &listingEth{eth: &fakeEth{n}, transactions: 300, edit: func(*wireHeader) error { <-release; return nil }}
+		require.NoError(t, n.server.RegisterName("eth", eth))
+		want, start := n.extend(), time.Now()
+		got, err := n.inProcess(t, Options{}).Header(t.Context(), Latest)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+		require.Equal(t, time.Second, time.Since(start), "in virtual time")
 	})
 }
