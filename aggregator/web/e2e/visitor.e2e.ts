@@ -71,7 +71,7 @@ describe('a visitor', () => {
     }));
     assert.deepEqual(uncovered, [true, true, true]);
     await inspect(page, 'live-kept');
-    await page.getByRole('switch', { name: 'Live' }).check();
+    await page.getByRole('switch', { name: 'Live' }).press('Space'); // a click misses if the notice of a stalled chain moves the switch
     await page.getByText('The right edge is now.').waitFor();
     assert.equal(await page.locator('.timeline .bar').count(), 0);
   });
