@@ -71,6 +71,30 @@ func (c *Client) Post(ctx context.Context, route, id string, body, into any) err
 	return c.exchange(ctx, http.MethodPost, path(route, id), nil, body, into)
 }
 
+// MaxTimeout is the default and the maximum of ?timeout=.
+const MaxTimeout = 24 * time.Hour
+
+// TimeoutUntil returns the ?timeout= that is closest to a deadline.
+func TimeoutUntil(deadline time.Time) time.Duration {
+	return min(max(time.Until(deadline), time.Millisecond), MaxTimeout)
+}
+
+// responseGrace is how long PostUntil waits for a response after the timeout has passed.
+const responseGrace = 10 * time.Second
+
+// PostUntil is [Client.Post] for a request that cannot be undone. The peer enforces the deadline, because only the peer
+// can report whether the request took effect. If its response is overdue, the error wraps [ErrUnreachable].
+func (c *Client) PostUntil(ctx context.Context, deadline time.Time, route string, body, into any) error {
+	timeout := TimeoutUntil(deadline)
+	waiting, cancel := context.WithTimeout(ctx, timeout+responseGrace)
+	defer cancel()
+	err := c.exchange(waiting, http.MethodPost, route, url.Values{"timeout": {timeout.String()}}, body, into)
+	if err != nil && ctx.Err() == nil && waiting.Err() != nil {
+		return fmt.Errorf("%w: its response is %s overdue", ErrUnreachable, responseGrace)
+	}
+	return err
+}
+
 // Delete removes a resource and decodes the response.
 func (c *Client) Delete(ctx context.Context, route, id string, into any) error {
 	return c.exchange(ctx, http.MethodDelete, path(route, id), nil, nil, into)

@@ -14,17 +14,14 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/api"
 	"github.com/allegro-p2p/allegro/internal/httpkit"
 	"github.com/allegro-p2p/allegro/p2p/document"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 )
 
-const (
-	// defaultPage and maxPage are the default and the maximum number of entries in a page of a list.
-	defaultPage, maxPage = 50, 1000
-	// maxTimeout is the default and the maximum of ?timeout=.
-	maxTimeout = 24 * time.Hour
-)
+// defaultPage and maxPage are the default and the maximum number of entries in a page of a list.
+const defaultPage, maxPage = 50, 1000
 
 // ReadBody decodes a request's JSON body, which may be missing. Unknown fields are ignored, because the command may be
 // newer than the peer.
@@ -71,9 +68,9 @@ func WithTimeout(h httpkit.Handler) httpkit.Handler {
 }
 
 func parseTimeout(r *http.Request) (time.Duration, error) {
-	text := cmp.Or(r.URL.Query().Get("timeout"), maxTimeout.String())
+	text := cmp.Or(r.URL.Query().Get("timeout"), api.MaxTimeout.String())
 	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 || d > maxTimeout {
+	if err != nil || d <= 0 || d > api.MaxTimeout {
 		return 0, httpkit.BadRequestf("timeout %q must be a duration such as 30s, at most 24h", text)
 	}
 	return d, nil

@@ -102,6 +102,11 @@ func (s *Session) Post(ctx context.Context, route, id string, body, into any) er
 	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.Post(ctx, route, id, body, into) })
 }
 
+// PostUntil is [api.Client.PostUntil], retried like [Session.Post].
+func (s *Session) PostUntil(ctx context.Context, deadline time.Time, route string, body, into any) error {
+	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.PostUntil(ctx, deadline, route, body, into) })
+}
+
 // Delete is [api.Client.Delete], retried like [Session.Post].
 func (s *Session) Delete(ctx context.Context, route, id string, into any) error {
 	return s.Retry(ctx, api.ErrNotSent, func() error { return s.Client.Delete(ctx, route, id, into) })

@@ -24,7 +24,8 @@ func PayCommand() *cli.Command {
 		Name:  "pay",
 		Usage: "pay an account or a payment request, and wait for confirmation", ArgsUsage: "[URI]",
 		Description: "The payment is stored before it is sent, so a running peer completes it even if this command is interrupted. If no\n" +
-			"peer is running, the command starts a temporary one.\n\n" +
+			"peer is running, the command starts a temporary one. If the peer has not responded by the timeout, the command waits\n" +
+			"up to 10 s longer to learn whether the payment is signed.\n\n" +
 			"URI is a payment request, allegro:0x…, as printed by allegro request; put it in quotes. The command pays its amount\n" +
 			"less the parts that this wallet has paid. If another payer or an ordinary transfer has paid a part, state the\n" +
 			"remainder with --amount. A request that has expired or is for another network is refused.\n" +
@@ -145,15 +146,9 @@ type paymentFlow struct {
 }
 
 func (p *paymentFlow) pay(ctx context.Context, req *api.PayRequest) error {
-	timeout := p.cmd.Duration("timeout")
-	deadline := time.Now().Add(timeout)
+	deadline := time.Now().Add(p.cmd.Duration("timeout"))
 	var paid api.Paid
-	submitting, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	if err := p.session.Post(submitting, api.RoutePayments, "", req, &paid); err != nil {
-		if ctx.Err() == nil && submitting.Err() != nil {
-			return cli.Fail(cli.ExitDeadline, "nothing was signed within %s: the peer has not seen a block yet, or cannot reach any validator", timeout)
-		}
+	if err := p.session.PostUntil(ctx, deadline, api.RoutePayments, req, &paid); err != nil {
 		return SubmitError(p.inTokens(err, req), ctx.Err() != nil, cli.HomeArg(p.session.Home.Dir()))
 	}
 	doc := paid.Payment
@@ -179,8 +174,7 @@ func (p *paymentFlow) track(ctx context.Context, doc document.Payment, deadline 
 		if stage.Rank() > p.target.Rank() {
 			break
 		}
-		left := max(time.Until(deadline), time.Millisecond)
-		query := url.Values{"wait": {string(stage)}, "timeout": {left.String()}}
+		query := url.Values{"wait": {string(stage)}, "timeout": {api.TimeoutUntil(deadline).String()}}
 		if err := p.session.Get(ctx, api.RoutePayment, doc.TxID, query, &doc); err != nil {
 			check := "allegro tx show " + doc.TxID + cli.HomeArg(p.session.Home.Dir())
 			if ctx.Err() != nil {

@@ -143,7 +143,7 @@ func (p *paymentFlow) refund(ctx context.Context, req *refundCall, timeout time.
 	var paid api.Paid
 	if err := s.Post(submitting, req.route, req.id, req.RefundRequest, &paid); err != nil {
 		if ctx.Err() == nil && submitting.Err() != nil {
-			return cli.WithHint(cli.Fail(cli.ExitDeadline, "no refund within %s: a payment to be refunded is not final yet, or the peer cannot reach any validator", timeout),
+			return cli.WithHint(cli.Fail(cli.ExitDeadline, "the peer did not confirm the refund within %s: a payment to be refunded may not be final yet, or no validator may be reachable", timeout),
 				"run the same command again: it will not refund twice")
 		}
 		return SubmitError(p.inTokens(err, &api.PayRequest{Asset: req.Asset}), ctx.Err() != nil, cli.HomeArg(s.Home.Dir()))
