@@ -4,6 +4,7 @@ package testnet_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -76,6 +77,31 @@ func TestPayeeAcceptsWithOneOfFourDown(t *testing.T) {
 		pay(t, ctx, alice, s.Peer("carol"), 1)
 		pay(t, ctx, alice, bob, 1)
 		require.True(t, acceptsWithin(t, bob, first, time.Second))
+	})
+}
+
+// Grace's vote always arrives long after the quorum. go test -v prints the time from each QC to Bob's acceptance.
+func TestPayeeStopsWaitingForADistantValidator(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		s := startShops(t, ctx, func(cfg *testnet.Config) { four(cfg); inAccounts(cfg) }, nil)
+		defer s.close(t)
+		s.accepts.Store(false)
+		for name, oneWay := range map[string]time.Duration{"dave": 5, "edgar": 15, "frank": 25, "grace": 100} {
+			s.net.Host(name).Degrade(oneWay*time.Millisecond, 0)
+		}
+		alice, bob := s.Peer("alice"), s.Peer("bob")
+		var took []time.Duration // in virtual time
+		for range 7 {
+			time.Sleep(700 * time.Millisecond)
+			id := pay(t, ctx, alice, bob, 1)
+			waitStage(t, ctx, bob, id, fastpay.StageCertified)
+			certified := time.Now()
+			require.True(t, acceptsWithin(t, bob, id, time.Minute))
+			took = append(took, time.Since(certified))
+		}
+		t.Log(took)
+		require.Less(t, slices.Min(took[4:]), slices.Min(took[:2])*2/3)
 	})
 }
 

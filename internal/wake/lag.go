@@ -30,3 +30,6 @@ func (l *Lag) Observe(due time.Time) {
 func (l *Lag) Stretch(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * min(1+float64(l.average)/float64(lagStep), maxStretch))
 }
+
+// Saturated reports whether the lag at least doubles a delay.
+func (l *Lag) Saturated() bool { return l.average >= lagStep }

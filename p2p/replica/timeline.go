@@ -2,6 +2,7 @@ package replica
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -126,6 +127,25 @@ func (r *Replica) QuorumTime(id fastpay.ID) time.Duration {
 		return 0
 	}
 	return r.timeOf(t.qc).Sub(r.timeOf(t.steps[first].at))
+}
+
+// LastVoteTime returns how long after a payment's QC the last vote of its committee arrived. It returns the largest duration
+// if that vote is missing, or the payment is unknown.
+func (r *Replica) LastVoteTime(id fastpay.ID) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	item, held := r.board.Item(id)
+	if !held || item.Votes() < item.Committee().Len() {
+		return math.MaxInt64
+	}
+	t := r.readStepLog(item)
+	last := t.qc
+	for _, s := range t.steps {
+		if stepKinds[s.kind] == EventVote {
+			last = max(last, s.at)
+		}
+	}
+	return r.timeOf(last).Sub(r.timeOf(t.qc))
 }
 
 // BlocksSeen returns the recently seen blocks in ascending order.

@@ -22,6 +22,7 @@ type Replica interface {
 	Read(f func(*fastpay.Board))
 	Update(f func(*fastpay.Board)) error
 	QuorumTime(id fastpay.ID) time.Duration
+	LastVoteTime(id fastpay.ID) time.Duration
 }
 
 // Network connects to the validators. [p2p.Node] implements it.
@@ -56,7 +57,7 @@ type answer struct {
 func New(replica Replica, sent prometheus.Counter) *Sharer {
 	return &Sharer{
 		replica: replica, sent: sent,
-		waiting: newVoteWait(replica.QuorumTime), answers: make(chan answer), members: make(map[common.Hash][]p2p.MemberInfo),
+		waiting: newVoteWait(replica.QuorumTime, replica.LastVoteTime), answers: make(chan answer), members: make(map[common.Hash][]p2p.MemberInfo),
 		chains: make(map[generation]*unsharedChain), busy: make(map[p2p.PeerID]time.Time), took: make(map[string]time.Duration),
 	}
 }

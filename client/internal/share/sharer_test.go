@@ -121,11 +121,15 @@ func (w *world) certify(prev *fastpay.Tx) *fastpay.Tx {
 	require.NoError(w.t, err)
 	require.NoError(w.t, w.replica.AddPayment(fastpay.Payment{Tx: tx}))
 	for signer := range absent {
-		votes, err := fastpay.SignBatch(c, signer, []fastpay.ID{tx.ID()}, w.keys[signer])
-		require.NoError(w.t, err)
-		require.NoError(w.t, w.replica.GossipBatch("", votes))
+		w.vote(signer, tx)
 	}
 	return tx
+}
+
+func (w *world) vote(signer int, tx *fastpay.Tx) {
+	votes, err := fastpay.SignBatch(w.rules.Committees()[0], signer, []fastpay.ID{tx.ID()}, w.keys[signer])
+	require.NoError(w.t, err)
+	require.NoError(w.t, w.replica.GossipBatch("", votes))
 }
 
 // await returns the time until a payment is shared, and the recipients of the requests since the last call.
@@ -206,6 +210,36 @@ func TestPayeeWaitsOnlyForValidatorsThatCanVote(t *testing.T) {
 			w.changed.Notify()
 			took, _ := w.accept()
 			require.Equal(t, c.wait+40*ms, took, "%+v", c)
+		}
+	})
+}
+
+func TestPayeeStopsWaitingForALateValidator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.locked(func() { w.members[absent].Peer, w.members[absent].Subscribed = "6", true })
+		w.changed.Notify()
+		const never, confirmation = time.Hour, 40 * ms
+		for i, c := range []struct{ lastVote, accepted time.Duration }{
+			{never, minVoteDelay + confirmation},
+			{5 * ms, 5 * ms}, // it cancels the first miss
+			{never, minVoteDelay + confirmation},
+			{200 * ms, minVoteDelay + confirmation},
+			{never, confirmation},
+			{200 * ms, confirmation},
+			{200 * ms, confirmation}, // the vote has arrived when the sample is examined, but too late
+			{200 * ms, confirmation},
+			{5 * ms, 5 * ms},
+			{5 * ms, 5 * ms},
+			{never, minVoteDelay + confirmation},
+		} {
+			synctest.Wait()
+			tx := w.certify(nil)
+			w.sharer.Share(tx.ID())
+			vote := time.AfterFunc(c.lastVote, func() { w.vote(absent, tx) })
+			took, _ := w.await(tx)
+			vote.Stop()
+			require.Equal(t, c.accepted, took, "payment %d", i)
 		}
 	})
 }

@@ -23,6 +23,7 @@ type voteWait struct {
 	skip      bool      // a validator is unreachable or cannot vote
 	check     time.Time // of the scheduled check, or of the last one
 	lag       wake.Lag  // a busy payee may have the votes in its own queue
+	lateness  lateness
 }
 
 // request is a payment that waits for its remaining votes.
@@ -31,8 +32,8 @@ type request struct {
 	delay time.Duration // how long it waits while the CPUs are not saturated; 0 until the first check
 }
 
-func newVoteWait(quorumTime func(fastpay.ID) time.Duration) *voteWait {
-	return &voteWait{quorumTime: quorumTime, due: wake.NewSignal(), requested: make(map[fastpay.ID]request)}
+func newVoteWait(quorumTime, lastVote func(fastpay.ID) time.Duration) *voteWait {
+	return &voteWait{quorumTime: quorumTime, due: wake.NewSignal(), requested: make(map[fastpay.ID]request), lateness: lateness{lastVote: lastVote}}
 }
 
 // add starts the wait for a payment, unless it is already waiting.
@@ -54,10 +55,14 @@ func (w *voteWait) setSkip(skip bool) {
 	w.skip = skip
 }
 
+// useless reports whether payments are released at once. On saturated CPUs a late vote may be in the payee's own queue, and
+// further QCs would add to the load. The caller holds mu.
+func (w *voteWait) useless() bool { return w.skip || w.lateness.persistent && !w.lag.Saturated() }
+
 // scheduleCheck sets the timer for the next search for overdue requests. The caller holds mu.
 func (w *voteWait) scheduleCheck() {
 	delay := minVoteDelay
-	if w.skip {
+	if w.useless() {
 		delay -= min(time.Since(w.check), delay)
 	}
 	w.check = time.Now().Add(delay)
@@ -75,11 +80,14 @@ func (w *voteWait) overdue() (ids []fastpay.ID) {
 			r.delay = max(w.quorumTime(id), minVoteDelay)
 			w.requested[id] = r
 		}
-		if w.skip || now.Sub(r.since) >= min(w.lag.Stretch(r.delay), maxVoteDelay) {
+		wait := min(w.lag.Stretch(r.delay), maxVoteDelay)
+		if w.useless() || now.Sub(r.since) >= wait {
 			ids = append(ids, id)
 			delete(w.requested, id)
+			w.lateness.offer(sample{id, r.since, wait})
 		}
 	}
+	w.lateness.update(now)
 	if len(w.requested) > 0 {
 		w.scheduleCheck()
 	}
