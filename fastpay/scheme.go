@@ -93,7 +93,7 @@ func (accountScheme) voteDigest(c *Committee, key ed25519.PublicKey, count int, 
 }
 
 func (accountScheme) signVote(key ed25519.PrivateKey, digest common.Hash) ([64]byte, error) {
-	return [64]byte(ed25519.Sign(key, digest[:])), nil
+	return [64]byte(sign(key, digest)), nil
 }
 
 func (accountScheme) verifyVote(c *Committee, signer int, digest common.Hash, signature [64]byte) bool {

@@ -73,3 +73,10 @@ func TestVotesVerifyAsInTheStandardLibrary(t *testing.T) {
 	}
 	require.Greater(t, min(verdicts[true], verdicts[false]), 20)
 }
+
+func TestVotesAreSignedAsInTheStandardLibrary(t *testing.T) {
+	for i := range byte(32) {
+		key, digest := ed25519.NewKeyFromSeed(H("seed", []byte{i}).Bytes()), H("digest", []byte{i})
+		require.Equal(t, ed25519.Sign(key, digest[:]), sign(key, digest))
+	}
+}
