@@ -23,8 +23,20 @@ type indexEntry struct {
 
 // push adds a record at a version above all others.
 func (x *versionIndex) push(version uint64, rec *record) {
+	if len(x.entries) == cap(x.entries) {
+		x.compact()
+	}
 	x.entries = append(x.entries, indexEntry{version, rec})
 	x.len++
+}
+
+// compact drops the removed entries, and leaves room for at least half as many entries as remain. It grows the index faster
+// than append, which would copy a large one five times over.
+func (x *versionIndex) compact() {
+	x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return e.rec == nil })
+	if room := cap(x.entries) - x.len; room <= x.len/2 || room > 8*(x.len+1) {
+		x.entries = append(make([]indexEntry, 0, 2*x.len+1), x.entries...)
+	}
 }
 
 // move moves a record from a version to one above all others.
@@ -43,12 +55,8 @@ func (x *versionIndex) remove(version uint64) {
 		return
 	}
 	x.after(version - 1)[0].rec = nil
-	if x.len--; len(x.entries) <= 2*x.len {
-		return
-	}
-	x.entries = slices.DeleteFunc(x.entries, func(e indexEntry) bool { return e.rec == nil })
-	if cap(x.entries) > 8*(x.len+1) {
-		x.entries = append([]indexEntry(nil), x.entries...)
+	if x.len--; len(x.entries) > 2*x.len {
+		x.compact()
 	}
 }
 

@@ -125,7 +125,7 @@ func (g *gossipRouter) checkPayments(c *fastpay.Committee, from PeerID, data []b
 		return err
 	}
 	payments, errs := g.verify.payments(items)
-	good := make([]fastpay.Payment, 0, len(payments))
+	good := payments[:0]
 	for i, p := range payments {
 		if errs[i] = inTopic(c, errs[i], p.Tx); errs[i] == nil {
 			good = append(good, p)

@@ -53,10 +53,10 @@ func TestBudgets(t *testing.T) {
 		budget costs
 	}{
 		{netfile.PaymentLane, 1, 0, costs{10_800, 790, 12_000, 8, 37, 25.9, 7.4}},
-		{netfile.PaymentLane, 64, 0, costs{810, 145, 8_400, 0.32, 0.7, 6, 1.3}},
-		{netfile.PaymentLane, 64, 1, costs{1_050, 160, 8_400, 0.32, 0.55, 5, 1.45}},
+		{netfile.PaymentLane, 64, 0, costs{790, 143, 8_400, 0.32, 0.7, 6, 1.3}},
+		{netfile.PaymentLane, 64, 1, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
 		{netfile.VaultLane, 1, 0, costs{12_200, 920, 12_000, 9, 37, 25.9, 6.7}},
-		{netfile.VaultLane, 64, 0, costs{850, 148, 8_800, 0.34, 0.7, 6, 0.2}},
+		{netfile.VaultLane, 64, 0, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
 		t.Run(fmt.Sprintf("%s, %d at once, %d down", tc.lane, tc.atOnce, tc.down), func(t *testing.T) {
 			runtime.GC()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -161,9 +162,10 @@ func (b *Book) encodeBody(id fastpay.ID, s *storedOrder, m *storedMessage, qc []
 // document returns a message's body without the QC. Every later version must produce the same bytes for a stored message,
 // so a new field may appear only if the snapshot has a value for it.
 func (m *storedMessage) document(id fastpay.ID, s *storedOrder) Document {
-	state := &m.snapshot
+	state, messageID := &m.snapshot, MessageID(id, m.Kind)
+	txID, _, _ := strings.Cut(messageID, "-")
 	d := Document{
-		Schema: Schema, MessageID: MessageID(id, m.Kind), Kind: m.Kind, TxID: id.Hex(),
+		Schema: Schema, MessageID: messageID, Kind: m.Kind, TxID: txID,
 		Payer: s.Payer.Hex(), Payee: s.Payee.Hex(), Asset: s.Asset.Hex(), Amount: s.Amount.Dec(), Note: state.Note.Hex(),
 		Stage: state.Stage, Rule: s.Rule, Reason: s.Reason, Transfer: s.Transfer, NoteText: state.NoteText,
 		Height: strconv.FormatUint(state.Height, 10), UnixMicros: strconv.FormatInt(m.At, 10),

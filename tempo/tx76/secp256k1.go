@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -30,21 +31,30 @@ func SignSecp256k1(hash common.Hash, key *ecdsa.PrivateKey) ([]byte, error) {
 	return sig, nil
 }
 
+// recoveryInput holds the arguments of a recovery. They are pooled, because a C function cannot read a goroutine's stack.
+type recoveryInput struct {
+	hash common.Hash
+	sig  [secp256k1Length]byte // with v 0 or 1
+}
+
+var recoveryInputs = sync.Pool{New: func() any { return new(recoveryInput) }}
+
 // recoverSecp256k1 returns the signer of a 65-byte signature over hash.
 func recoverSecp256k1(hash common.Hash, sig []byte) (common.Address, error) {
-	var plain [secp256k1Length]byte
-	copy(plain[:], sig)
+	in := recoveryInputs.Get().(*recoveryInput)
+	defer recoveryInputs.Put(in)
+	*in = recoveryInput{hash, [secp256k1Length]byte(sig)}
 	switch v := sig[64]; v {
 	case 0, 1:
 	case 27, 28:
-		plain[64] = v - 27
+		in.sig[64] = v - 27
 	default:
 		return common.Address{}, fmt.Errorf("recovery value v is %d, expected 27 or 28", v)
 	}
 	if !lowS(sig) {
 		return common.Address{}, errHighS
 	}
-	pub, err := crypto.Ecrecover(hash[:], plain[:])
+	pub, err := crypto.Ecrecover(in.hash[:], in.sig[:])
 	if err != nil {
 		return common.Address{}, fmt.Errorf("cannot recover the public key: %w", err)
 	}
