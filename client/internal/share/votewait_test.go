@@ -43,7 +43,7 @@ func TestSkippedWaitStillGathersPayments(t *testing.T) {
 func TestBurstOfLateVotesKeepsTheWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newVoteWait(func(fastpay.ID) time.Duration { return 0 }, func(fastpay.ID) time.Duration { return time.Hour })
-		for start := time.Now(); time.Since(start) <= lateAfter; {
+		for start := time.Now(); time.Since(start) <= time.Second; {
 			require.False(t, w.useless())
 			w.add(fastpay.ID{1})
 			<-w.due

@@ -45,7 +45,7 @@ func waitFor(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	}
 	defer client.Close()
 	var self api.Self
-	left := api.TimeoutUntil(deadline)
+	left := max(time.Until(deadline), time.Millisecond)
 	if err := client.Get(ctx, api.RouteWait, "", url.Values{"for": {cmd.String("for")}, "timeout": {left.String()}}, &self); err != nil {
 		return cli.APIError(err)
 	}
