@@ -154,13 +154,14 @@ func (d *direct) executable(b *fastpay.Board, order []*fastpay.Tx) []*fastpay.Tx
 	return b.ByNonce(order)
 }
 
-// dependent returns an attempt for a payment that depends on other attempts, in the first wave that allows for them.
+// dependent returns an attempt for a payment that depends on other attempts, in the first wave that allows for them. A probe
+// leaves the first wave to the payments that depend on none, so that a refusal does not cost a signature for each dependent.
 func (d *direct) dependent(b *fastpay.Board, tx *fastpay.Tx, after []*attempt) *attempt {
 	item, held := b.Item(tx.ID())
 	h := &attempt{payment: d.track(b, tx), promised: held && item.Promised(), after: after}
 	for _, other := range after {
 		wave := other.wave
-		if other.payment.tx.LaneID() != tx.LaneID() {
+		if other.payment.tx.LaneID() != tx.LaneID() || d.probing && wave == 0 {
 			wave++
 		}
 		h.wave = max(h.wave, wave)

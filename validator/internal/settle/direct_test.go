@@ -95,17 +95,20 @@ func TestOutbidPaymentsGoAgain(t *testing.T) {
 	s := newSettling(t)
 	txs := s.lane(0, 2)
 	s.certify(txs...)
-	s.node.refuse, s.node.reason = 4, fmt.Errorf("%w: node says \"transaction underpriced\"", tempo.ErrOutbid)
+	s.node.refuse, s.node.reason = 3, fmt.Errorf("%w: node says \"transaction underpriced\"", tempo.ErrOutbid)
 	s.settle(t.Context(), s.follow())
 	s.pass(settleInterval)
 	require.Empty(t, s.node.took())
 	finding := s.judgePrice(health.OK)
 	require.Equal(t, health.Degraded, finding.Severity)
 	require.Contains(t, finding.Text, "refused 2 certified payments")
-	for _, tx := range txs {
-		require.Equal(t, fastpay.StageCertified, s.stage(tx))
-		done, _ := s.Submission(tx.ID())
-		require.Equal(t, Submission{Attempts: 2, Last: s.now, Result: outbid, Err: s.node.reason}, done)
+	for i, want := range []Submission{
+		{Attempts: 2, Last: s.now, Result: outbid, Err: s.node.reason},
+		{Attempts: 1, Last: s.now.Add(-settleInterval), Result: outbid, Err: s.node.reason}, // it was not part of the probe
+	} {
+		require.Equal(t, fastpay.StageCertified, s.stage(txs[i]))
+		done, _ := s.Submission(txs[i].ID())
+		require.Equal(t, want, done)
 	}
 
 	s.pass(settleInterval)
@@ -118,4 +121,26 @@ func TestOutbidPaymentsGoAgain(t *testing.T) {
 	s.submissions.end(txs[0].ID(), fastpay.StageIncluded)
 	s.submissions.end(txs[1].ID(), fastpay.StageExpired)
 	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity, "another validator has settled one, and the other has expired")
+}
+
+// While the node refuses everything, the work per second must not grow with the number of payments that wait in a lane.
+func TestProbeSendsOnlyTheFirstPaymentOfALane(t *testing.T) {
+	const lanes, slots, refusals = 3, 20, 1_000
+	s := newSettling(t)
+	for payer := range lanes {
+		s.certify(s.lane(payer, slots)...)
+	}
+	s.node.refuse, s.node.reason = refusals, tempo.ErrOutbid
+	require.False(t, s.settle(t.Context(), s.follow()))
+	require.Equal(t, refusals-lanes*slots, s.node.refuse)
+
+	for range 2 * slots {
+		s.node.refuse = refusals
+		s.pass(settleInterval)
+		require.Equal(t, lanes, refusals-s.node.refuse)
+	}
+
+	s.node.refuse = 0
+	s.pass(settleInterval)
+	require.Len(t, s.node.took(), lanes*slots, "all follow as soon as the node accepts a probe")
 }
