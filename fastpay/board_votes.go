@@ -123,8 +123,9 @@ func (b *Board) addVote(rec *record, v vote) {
 	if i, held := rec.findVote(int(v.signer)); held {
 		rec.votes[i] = v
 	} else {
-		if rec.votes == nil {
-			rec.votes = make([]vote, 0, min(rec.committee.Len(), 4))
+		if n := len(rec.votes); n == cap(rec.votes) {
+			// Usually all validators vote, but a few dishonest ones must not reserve room for a large committee.
+			rec.votes = slices.Grow(rec.votes, min(rec.committee.Len()-n, 4*max(n, 1)))
 		}
 		rec.votes = slices.Insert(rec.votes, i, v)
 		rec.weight += rec.committee.Weight(int(v.signer))

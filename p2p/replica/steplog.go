@@ -118,6 +118,9 @@ func Returned(i fastpay.Item) bool {
 
 func kindOf(k EventKind) stepKind { return stepKind(slices.Index(stepKinds, k)) }
 
+// otherSteps is the number of a payment's steps other than its votes, from its arrival until it is final.
+const otherSteps = 5
+
 // add appends a step, or returns false if it is already recorded.
 func (t *stepLog) add(s step) bool {
 	for _, o := range t.steps {
@@ -126,7 +129,7 @@ func (t *stepLog) add(s step) bool {
 		}
 	}
 	if t.steps == nil {
-		t.steps = make([]step, 0, 10) // enough for a payment with four votes
+		t.steps = make([]step, 0, 4+otherSteps) // enough for a payment with four votes
 	}
 	t.steps = append(t.steps, s)
 	return true
@@ -229,6 +232,10 @@ func (r *Replica) mayHaveEnded(i fastpay.Item) bool {
 
 // observeVotes adds a step like vote for each of a payment's new votes.
 func (r *Replica) observeVotes(i fastpay.Item, t *stepLog, vote step) {
+	if i.Votes()+otherSteps > cap(t.steps) {
+		expected := min(i.Committee().Len(), 4*i.Votes()) + otherSteps
+		t.steps = slices.Grow(t.steps, max(expected-len(t.steps), 0))
+	}
 	var recorded signerSet
 	for _, s := range t.steps {
 		if s.kind == vote.kind {
