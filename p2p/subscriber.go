@@ -74,7 +74,7 @@ func (w *subscriber) confirm(accounts int) {
 
 // sendVotes queues an excerpt of votes together with those of their payments that the subscriber can verify.
 func (w *subscriber) sendVotes(payments []*fastpay.Tx, x excerpt, votes int) {
-	news := make([]update, 0, len(payments)+1)
+	news := make([]update, 0, 64) // stays on the stack unless there are more
 	for _, tx := range payments {
 		if w.escapes.Load() || !tx.HasEscapes() {
 			news = append(news, update{tx: tx, bytes: tx.Size()})

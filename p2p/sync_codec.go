@@ -8,6 +8,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/internal/wire"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rlp"
+	pool "github.com/libp2p/go-buffer-pool"
 )
 
 const (
@@ -83,12 +84,13 @@ type syncResponseBody struct {
 // nameBytes is the encoded size of a SyncName: a tx id and a state.
 const nameBytes = 33
 
-func encodeNames(names []SyncName) []byte {
-	b := make([]byte, 0, nameBytes*len(names))
+func writeNames(w rlp.EncoderBuffer, names []SyncName) {
+	b := pool.Get(nameBytes * len(names))[:0]
+	defer pool.Put(b)
 	for i := range names {
 		b = append(append(b, names[i].ID[:]...), byte(names[i].State))
 	}
-	return b
+	w.WriteBytes(b)
 }
 
 func decodeNames(b []byte, limit int) ([]SyncName, error) {
@@ -149,7 +151,7 @@ func FitSync(items []SyncItem) int {
 	return len(items)
 }
 
-// encode encodes the response. It fails if the Responder has exceeded a limit.
+// encode encodes the response as a [syncResponseBody]. It fails if the Responder has exceeded a limit.
 func (r *SyncResponse) encode() ([]byte, error) {
 	if len(r.Items) > MaxSyncItems || len(r.Next) > MaxSyncCursor || len(r.Names) > MaxSyncNames {
 		return nil, fmt.Errorf("sync response has %d items, %d names and a cursor of %d bytes: the limits are %d, %d and %d",
@@ -157,6 +159,7 @@ func (r *SyncResponse) encode() ([]byte, error) {
 	}
 	w := rlp.NewEncoderBuffer(nil)
 	defer w.Flush()
+	body := w.List()
 	items := w.List()
 	for n := range r.Items {
 		if len(r.Items[n].Rejects) > maxSyncRejects || len(r.Items[n].Stage) > maxStage {
@@ -165,11 +168,19 @@ func (r *SyncResponse) encode() ([]byte, error) {
 		r.Items[n].writeTo(w)
 	}
 	w.ListEnd(items)
-	data := wire.Encode(&syncResponseBody{Items: w.ToBytes(), Next: r.Next, More: r.More, Digests: r.Digests, Names: encodeNames(r.Names)})
-	if len(data) > wire.Sync.MaxResponse {
-		return nil, fmt.Errorf("sync response has %d bytes, must have at most %d: trim it with FitSync", len(data), wire.Sync.MaxResponse)
+	w.WriteBytes(r.Next)
+	w.WriteBool(r.More)
+	digests := w.List()
+	for n := range r.Digests {
+		w.WriteBytes(r.Digests[n][:])
 	}
-	return data, nil
+	w.ListEnd(digests)
+	writeNames(w, r.Names)
+	w.ListEnd(body)
+	if w.Size() > wire.Sync.MaxResponse {
+		return nil, fmt.Errorf("sync response has %d bytes, must have at most %d: trim it with FitSync", w.Size(), wire.Sync.MaxResponse)
+	}
+	return w.ToBytes(), nil
 }
 
 // decodeSyncResponse decodes and verifies the response to req. It drops and counts payments and votes that are invalid

@@ -62,7 +62,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 		if i < 0 {
 			i = len(ballots)
 			ballots = append(ballots, ballot{committee: p.Tx.CommitteeID()})
-			ballots[i].ids = make([]fastpay.ID, 0, len(promises))
+			ballots[i].ids, ballots[i].payments = make([]fastpay.ID, 0, len(promises)), make([]*fastpay.Tx, 0, len(promises))
 		}
 		ballots[i].ids = append(ballots[i].ids, p.Tx.ID())
 		ballots[i].payments = append(ballots[i].payments, p.Tx)

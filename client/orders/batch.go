@@ -31,6 +31,15 @@ func (b *Book) newBatch() *batch {
 	return &batch{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
 }
 
+// keysPerOrder is the number of keys that a new order and its first message write.
+const keysPerOrder = 5
+
+// reserve makes room in an empty batch for a number of new orders.
+func (t *batch) reserve(orders int) {
+	t.write = make(changes, keysPerOrder*orders)
+	t.queued, t.updated = make([]batchMessage, 0, orders), make([]fastpay.ID, 0, orders)
+}
+
 type batchMessage struct {
 	queue queueKey
 	queuedMessage

@@ -10,15 +10,19 @@ const (
 	finalsPerChange = 2
 )
 
-// updateAll applies the states of payments. It defers those that merely close an accepted order if there are too many, and
-// continues with the ones that earlier batches have deferred.
+// updateAll applies the states of payments to an empty batch. It defers those that merely close an accepted order if there are
+// too many, and continues with the ones that earlier batches have deferred.
 func (t *batch) updateAll(states []paymentState) error {
-	b, others := t.book, 0
+	b, others, acceptable := t.book, 0, 0
 	for i := range states {
 		if b.confirmedOrder(&states[i]) == nil {
 			others++
 		}
+		if states[i].qc != nil {
+			acceptable++
+		}
 	}
+	t.reserve(acceptable)
 	room := max(minFinals, finalsPerChange*others)
 	for ; room > 0 && len(b.finals) > 0; room-- {
 		if err := t.update(b.finals[0]); err != nil {
