@@ -68,7 +68,8 @@ type payer struct {
 	certified atomic.Uint64 // number of its certified payments
 }
 
-// Start starts a network and makes every account pay once.
+// Start starts a network and makes every account pay once. Unlike [Measure], it stores the peers' data directly in
+// [Config.Dir], which must name a new or empty directory, and leaves them there.
 func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
