@@ -123,7 +123,7 @@ func TestOutbidPaymentsGoAgain(t *testing.T) {
 	require.Equal(t, health.OK, s.judgePrice(health.Degraded).Severity, "another validator has settled one, and the other has expired")
 }
 
-// While the node refuses everything, the work per second must not grow with the number of payments that wait in a lane.
+// While the node refuses everything, the signatures and requests must not grow with the number of payments that wait in a lane.
 func TestProbeSendsOnlyTheFirstPaymentOfALane(t *testing.T) {
 	const lanes, slots, refusals = 3, 20, 1_000
 	s := newSettling(t)
