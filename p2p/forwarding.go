@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
+	"github.com/ethereum/go-ethereum/common"
 )
 
 // reach describes which peers receive a committee's messages in one hop. A publisher sends to every connected
@@ -37,6 +38,13 @@ func (n *Node) updateReach(r *committeeTopics) {
 	for kind := range gossip.Kind(gossip.Kinds) {
 		r.reach.membersOnly[kind].Store(!r.hasSubscriberExcept(kind, signers))
 	}
+}
+
+// HasVoteObservers reports whether a connected peer outside a joined committee, such as an aggregator, subscribes to the
+// gossip of its votes.
+func (n *Node) HasVoteObservers(committeeID common.Hash) bool {
+	r, joined := n.gossip.topicsOf(committeeID)
+	return joined && !r.reach.membersOnly[gossip.Cert].Load()
 }
 
 // provenance describes the origin of a message.

@@ -32,11 +32,12 @@ type journal struct {
 	store   *replica.Store
 	replica *replica.Replica
 	rules   *fastpay.Rules
-	rounds  map[common.Hash]round // the last round of each committee; owned by the caller of append
+	rounds  map[common.Hash]round            // the last round of each committee; owned by the caller of append
+	urgent  func(committee common.Hash) bool // see [round.with]
 }
 
-func newJournal(store *replica.Store, r *replica.Replica, rules *fastpay.Rules) *journal {
-	return &journal{store: store, replica: r, rules: rules, rounds: make(map[common.Hash]round)}
+func newJournal(store *replica.Store, r *replica.Replica, rules *fastpay.Rules, urgent func(common.Hash) bool) *journal {
+	return &journal{store: store, replica: r, rules: rules, rounds: make(map[common.Hash]round), urgent: urgent}
 }
 
 // voteSet holds votes under one Merkle root.
@@ -78,7 +79,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 			return nil, fmt.Errorf("recording votes: %w", err)
 		}
 		ballots[i].root = root
-		r, err := j.rounds[ballots[i].committee].with(&ballots[i], committee, now)
+		r, err := j.rounds[ballots[i].committee].with(&ballots[i], committee, now, j.urgent(committee.ID()))
 		if err != nil {
 			return nil, fmt.Errorf("recording votes: %w", err)
 		}

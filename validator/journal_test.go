@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
 )
 
@@ -19,7 +20,7 @@ func (w *fixture) journal(store *replica.Store) *journal {
 	w.t.Helper()
 	r, err := replica.New(replica.Config{Rules: w.rules, Limits: fastpay.DefaultBoardLimits(), Store: store})
 	require.NoError(w.t, err)
-	return newJournal(store, r, w.rules)
+	return newJournal(store, r, w.rules, func(common.Hash) bool { return false })
 }
 
 // votes records and syncs votes for payments.

@@ -2,46 +2,14 @@ package validator
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/ethereum/go-ethereum/common"
 )
 
-const (
-	// roundPace is how long votes wait to be gossiped together, per vote in the previous round. Payer and payee receive
-	// their votes immediately. All other peers verify one signature per round, and that work would delay payments in
-	// flight. A single payment has its QC before its round ends.
-	roundPace = 4 * time.Millisecond
-	// maxRound is the longest such wait.
-	maxRound = 25 * time.Millisecond
-	// maxUnpublished bounds the batches that wait for the publisher.
-	maxUnpublished = 64
-)
-
-// round holds votes that are gossiped together under their own root. The root must be on disk before it is published.
-// The last vote of a round is not known in advance, so each sync also stores the root of the round so far.
-type round struct {
-	number uint64 // counts the rounds of a committee
-	end    time.Time
-	voteSet
-}
-
-// with adds a ballot's votes to the round, or starts a new round if this one has ended or is full.
-func (r round) with(b *ballot, c *fastpay.Committee, now time.Time) (round, error) {
-	if !now.Before(r.end) || len(r.ids)+len(b.ids) > fastpay.MaxBatch {
-		wait := min(time.Duration(max(len(r.ids), 1))*roundPace, maxRound)
-		return round{number: r.number + 1, end: now.Add(wait), voteSet: b.voteSet}, nil
-	}
-	ids := slices.Concat(r.ids, b.ids)
-	root, err := c.BatchRoot(ids)
-	return round{number: r.number, end: r.end, voteSet: voteSet{ids, root, slices.Concat(r.payments, b.payments)}}, err
-}
-
-func (b *ballot) sameRound(other *ballot) bool {
-	return b.committee == other.committee && b.round.number == other.round.number
-}
+// maxUnpublished bounds the batches that wait for the publisher.
+const maxUnpublished = 64
 
 // signedBatch is a ballot with its signature. Subscribed wallets have already received it.
 type signedBatch struct {
@@ -66,12 +34,8 @@ func (p *publisher) run(ctx context.Context) error {
 		case next := <-p.signed:
 			if last.votes != nil && !last.ballot.sameRound(&next.ballot) {
 				p.publish(ctx, last)
-				last = signedBatch{}
 			}
-			if last.votes == nil {
-				end = time.After(next.ballot.round.end.Sub(p.now()))
-			}
-			last = next
+			last, end = next, time.After(next.ballot.round.end.Sub(p.now()))
 		case <-end:
 			p.publish(ctx, last)
 			last, end = signedBatch{}, nil

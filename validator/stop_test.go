@@ -1,7 +1,6 @@
 package validator
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -67,74 +66,4 @@ func TestWithdrawnVotesAreAnswered(t *testing.T) {
 	res, answered := w.submit(e, tx)
 	require.True(t, answered)
 	require.ErrorIs(t, res.Reject, fastpay.TemporaryUnavailable)
-}
-
-// Votes in quick succession are gossiped under one root, which survives a power cut. After a halt they are not
-// gossiped.
-func TestVotesAreGossipedInRounds(t *testing.T) {
-	for _, stopped := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			w := newFixture(t)
-			fs := vfs.NewCrashableMem()
-			v := w.validator(w.store(fs))
-			w.openEngine(v)
-			var gossiped []*fastpay.Batch
-			v.publisher.gossip = func(_ context.Context, b *fastpay.Batch) error {
-				after := w.journal(w.store(fs.CrashClone(vfs.CrashCloneCfg{})))
-				root, err := fastpay.BatchRoot(b.IDs())
-				require.NoError(t, err)
-				known, err := after.has(b.IDs()[0], root)
-				require.NoError(t, err)
-				require.True(t, known, "the root is on disk before it is published")
-				gossiped = append(gossiped, b)
-				return nil
-			}
-			go func() { _ = v.publisher.run(t.Context()) }()
-			vote := func(payer int) fastpay.ID {
-				b := w.votes(v.journal, w.tx(payer, 0, ""))[0]
-				batch, err := v.signBatch(t.Context(), b.committee, b.voteSet)
-				require.NoError(t, err)
-				v.publisher.signed <- signedBatch{batch, b}
-				synctest.Wait()
-				return b.ids[0]
-			}
-			first := []fastpay.ID{vote(0), vote(1)}
-			require.Empty(t, gossiped)
-			if stopped {
-				v.halt.set(errors.New("two final blocks at one height"))
-			}
-			time.Sleep(maxRound)
-			synctest.Wait()
-			if stopped {
-				require.Empty(t, gossiped)
-				return
-			}
-			last := vote(2)
-			time.Sleep(maxRound)
-			synctest.Wait()
-			require.Len(t, gossiped, 2)
-			require.ElementsMatch(t, first, gossiped[0].IDs())
-			require.Equal(t, []fastpay.ID{last}, gossiped[1].IDs())
-		})
-	}
-}
-
-// A full round is followed by a new one, even at the same instant.
-func TestFullRoundIsNotTheNext(t *testing.T) {
-	now := time.Unix(1_000, 0)
-	ids := make([]fastpay.ID, fastpay.MaxBatch)
-	for i := range ids {
-		ids[i] = fastpay.ID{byte(i >> 8), byte(i)}
-	}
-	full, committee := ballot{voteSet: voteSet{ids: ids}}, newFixture(t).committee
-	var err error
-	full.round, err = round{}.with(&full, committee, now)
-	require.NoError(t, err)
-	for range 2 {
-		next := ballot{voteSet: voteSet{ids: ids}}
-		next.round, err = full.round.with(&next, committee, now)
-		require.NoError(t, err)
-		require.False(t, full.sameRound(&next))
-		full = next
-	}
 }

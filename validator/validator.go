@@ -107,7 +107,7 @@ func New(cfg Config) (*Validator, error) {
 		return nil, err
 	}
 	v.replica = v.assembly.Replica
-	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules)
+	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules, func(c common.Hash) bool { return v.node.HasVoteObservers(c) })
 	if v.settler, err = newSettler(v); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
