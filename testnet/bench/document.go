@@ -44,6 +44,8 @@ type NetworkDocument struct {
 	Block *BlockCeiling `json:"block_ceiling,omitempty"`
 	// Down is the number of Validators that were stopped.
 	Down int `json:"down,omitempty"`
+	// Aggregators is the number of aggregators. The ceiling does not count their signature checks.
+	Aggregators int `json:"aggregators,omitempty"`
 }
 
 // BlockCeiling is the number of vault payments that one block can settle, however fast they are certified.
@@ -146,7 +148,7 @@ type RowDocument struct {
 }
 
 func (c *Config) document(l Load) *NetworkDocument {
-	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling, c.Down}
+	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling, c.Down, c.Aggregators}
 }
 
 // newDocument returns a document for this machine and the current time.

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"github.com/allegro-p2p/allegro/internal/format"
 )
 
 //go:embed page.html
@@ -54,6 +56,9 @@ func (d *Document) lead() string {
 		parts = append(parts, fmt.Sprintf("%d validators", n.Validators))
 		if n.Down > 0 {
 			parts = append(parts, fmt.Sprintf("%d of them down", n.Down))
+		}
+		if n.Aggregators > 0 {
+			parts = append(parts, format.Plural(n.Aggregators, "aggregator"))
 		}
 		if n.Accounts > 0 {
 			parts = append(parts, fmt.Sprintf("%d accounts on %d clients", n.Accounts, n.Clients))

@@ -28,6 +28,7 @@ func BenchCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "validators", Value: defaults.Validators, Usage: "`N` validators"},
 			&cli.IntFlag{Name: "down", Usage: "stop `N` of the validators before the measurement"},
+			&cli.IntFlag{Name: "aggregators", Usage: "`N` aggregators, which verify and archive every payment"},
 			&cli.IntFlag{Name: "clients", Value: defaults.Clients, Usage: "`N` client peers"},
 			&cli.IntFlag{Name: "accounts", Usage: "`N` accounts that pay each other, spread evenly over the clients", Value: defaults.Accounts},
 			&cli.StringFlag{Name: "rate", Value: rateMax, Usage: "start `R` payments per second regardless of progress, or max for as many as --in-flight allows"},
@@ -138,7 +139,7 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	cfg := bench.DefaultConfig()
 	cfg.Validators, cfg.Clients, cfg.Accounts = cmd.Int("validators"), cmd.Int("clients"), cmd.Int("accounts")
 	cfg.RoundTrip, cfg.Tell, cfg.Dir, cfg.Version = cmd.Duration("rtt"), cmd.Bool("tell"), cmd.String("dir"), cli.BuildVersion()
-	cfg.Vault, cfg.Signers, cfg.Down = cmd.Bool("vault"), cmd.Bool("signers"), cmd.Int("down")
+	cfg.Vault, cfg.Signers, cfg.Down, cfg.Aggregators = cmd.Bool("vault"), cmd.Bool("signers"), cmd.Int("down"), cmd.Int("aggregators")
 	load := bench.Load{InFlight: cmd.Int("in-flight"), Depth: cmd.Int("chain-depth"), For: cmd.Duration("for")}
 	if rate := cmd.String("rate"); rate != rateMax {
 		if cmd.IsSet("in-flight") {
@@ -150,8 +151,10 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 		}
 		load.Rate = perSecond
 	}
-	if cfg.Down != 0 && slices.ContainsFunc([]string{"to", "floor", "table", "fastpay"}, cmd.IsSet) {
-		return cfg, load, cli.Usagef("--down cannot be combined with --to, --floor, --table or --fastpay")
+	for _, flag := range []string{"down", "aggregators"} {
+		if cmd.Int(flag) != 0 && slices.ContainsFunc([]string{"to", "floor", "table", "fastpay"}, cmd.IsSet) {
+			return cfg, load, cli.Usagef("--%s cannot be combined with --to, --floor, --table or --fastpay", flag)
+		}
 	}
 	if cmd.IsSet("wallets") && cmd.Int("wallets") < 1 {
 		return cfg, load, cli.Usagef("--wallets %d: must be at least 1", cmd.Int("wallets"))

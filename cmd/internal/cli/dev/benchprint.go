@@ -53,6 +53,9 @@ func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
 	if n.Down > 0 {
 		network += fmt.Sprintf(" (%d down)", n.Down)
 	}
+	if n.Aggregators > 0 {
+		network += ", " + format.Plural(n.Aggregators, "aggregator")
+	}
 	if n.Accounts > 0 {
 		network += fmt.Sprintf(", %s on %s", format.Plural(n.Accounts, "account"), format.Plural(n.Clients, "client"))
 	}
