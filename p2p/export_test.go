@@ -2,7 +2,6 @@ package p2p
 
 import (
 	"context"
-	"iter"
 	"slices"
 
 	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
@@ -36,43 +35,13 @@ func (n *Node) PublishTo(ctx context.Context, to PeerID, committeeID common.Hash
 		if gossip.Kind(k).String() != kind {
 			continue
 		}
-		var batch pubsub.MessageBatch
-		data := gossip.EncodePayload[Lack](value, r.committee.Len())
-		if err := topic.AddToBatch(ctx, &batch, data, pubsub.WithValidatorData(ownMessage{})); err != nil {
-			return err
-		}
-		return n.gossip.pubsub.PublishBatch(&batch, func(o *pubsub.BatchPublishOptions) error {
-			o.Strategy = &onlyTo{peer: to}
-			return nil
-		})
+		return n.gossip.forwarder.Forward(ctx, topic, gossip.EncodePayload[Lack](value, r.committee.Len()), []PeerID{to})
 	}
 	panic("no topic " + kind)
 }
 
 // RefusePings stops the node from answering pings, as if it were overloaded.
 func (n *Node) RefusePings() { n.host.RemoveStreamHandler(ping.ID) }
-
-// onlyTo is a [pubsub.RPCScheduler] that drops the RPCs for all other peers.
-type onlyTo struct {
-	peer PeerID
-	rpcs []*pubsub.RPC
-}
-
-func (s *onlyTo) AddRPC(to PeerID, _ string, rpc *pubsub.RPC) {
-	if to == s.peer {
-		s.rpcs = append(s.rpcs, rpc)
-	}
-}
-
-func (s *onlyTo) All() iter.Seq2[PeerID, *pubsub.RPC] {
-	return func(yield func(PeerID, *pubsub.RPC) bool) {
-		for _, rpc := range s.rpcs {
-			if !yield(s.peer, rpc) {
-				return
-			}
-		}
-	}
-}
 
 // OpenRaw opens a stream without writing to it.
 func (n *Node) OpenRaw(ctx context.Context, to PeerID, name string) (network.Stream, error) {

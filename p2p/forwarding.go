@@ -1,14 +1,17 @@
 package p2p
 
 import (
+	"context"
+	"slices"
 	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/p2p/internal/gossip"
 	"github.com/ethereum/go-ethereum/common"
+	pubsub "github.com/libp2p/go-libp2p-pubsub"
 )
 
 // reach describes which peers receive a committee's messages in one hop. A publisher sends to every connected
-// subscriber. If all validators have a message from there and no other peer subscribes, forwarding is unnecessary; it
+// subscriber. If all validators have a message from there, forwarding it to them is unnecessary; that
 // would cost four times as much as receiving.
 type reach struct {
 	members     atomic.Int64                   // connected validators that subscribe to payments and votes, including this node
@@ -55,24 +58,37 @@ type provenance struct {
 
 const noAuthor = -1
 
-// redundant reports whether a received message has reached all subscribers and need not be forwarded. It ignores
-// validators that this node cannot reach either. Evidence is always forwarded.
+// redundant reports whether a received message has reached all validators and need not be forwarded to them. It ignores
+// validators that this node cannot reach either. Evidence is always forwarded. So is a Head if wallets subscribe, because
+// selecting among thousands of them costs more than the few copies.
 //
 // A dishonest validator could send conflicting votes to different peers and claim that all have received them. Only
 // forwarding reveals the conflict. So each peer that receives votes from their author forwards them with a probability
 // that makes one forwarder on average; the author cannot predict random. Votes that arrive from another peer are always
 // forwarded, because they evidently did not reach this node directly.
 func (r *committeeTopics) redundant(kind gossip.Kind, from PeerID, p provenance, random func() float64) bool {
-	members := r.reach.members.Load()
-	if p.reached < uint64(members) || !r.reach.membersOnly[kind].Load() || kind == gossip.Evidence {
+	signers, members := r.reach.signers.Load(), r.reach.members.Load()
+	if signers == nil || p.reached < uint64(members) || kind == gossip.Evidence || kind == gossip.Head && !r.reach.membersOnly[kind].Load() {
 		return false
 	}
 	if kind != gossip.Cert {
 		return true
 	}
-	signers := r.reach.signers.Load()
 	if signer, member := (*signers)[from]; !member || signer != p.author {
 		return false
 	}
 	return random()*float64(members-1) >= 1
+}
+
+// forwardToObservers forwards a redundant message to the mesh peers outside the committee, such as aggregators.
+func (g *gossipRouter) forwardToObservers(ctx context.Context, r *committeeTopics, kind gossip.Kind, msg *pubsub.Message) error {
+	if r.reach.membersOnly[kind].Load() {
+		return nil
+	}
+	signers := *r.reach.signers.Load()
+	observers := slices.DeleteFunc(g.tracer.MeshPeers(msg.GetTopic()), func(id PeerID) bool {
+		_, member := signers[id]
+		return member || id == msg.ReceivedFrom
+	})
+	return g.forwarder.Forward(ctx, r.topics[kind], msg.GetData(), observers)
 }

@@ -1,7 +1,9 @@
 package p2p_test
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -132,5 +134,57 @@ func TestVotesAreForwardedOnce(t *testing.T) {
 		if n := copies("tx"); n != 0 {
 			s.Errorf("payments that all have are forwarded %v times", n)
 		}
+	})
+}
+
+// Validators forward a wallet's payments to full peers that the wallet is not connected to, but not to each other.
+func TestPaymentsAreForwardedOnlyToObservers(t *testing.T) {
+	simulate(t, 4, func(s *simulation) {
+		all, committee := s.startAll(), s.world.Now.ID()
+		payer := s.startWallet("c0")
+		s.ready(append(all, payer)...)
+		require.False(s, all[0].HasVoteObservers(committee), "a wallet does not subscribe to votes")
+		observer := s.start("c1", -1)
+		s.ready(observer)
+		time.Sleep(2 * time.Second) // the meshes form
+		require.True(s, all[0].HasVoteObservers(committee))
+
+		messages := func(n *testNode, result string) int {
+			return int(n.count("allegro_gossip_messages_total", "topic", "tx", "result", result))
+		}
+		payments := s.world.Payments(20)
+		for i := range payments {
+			require.NoError(s, payer.PublishPayments(s.Context(), committee, payments[i:i+1]))
+			time.Sleep(100 * time.Millisecond) // most of these pass without a heartbeat, and so without IHAVE
+			require.Equal(s, i+1, messages(observer, "delivered"))
+		}
+		for _, v := range all {
+			require.Equal(s, len(payments), messages(v, "delivered"))
+			require.Zero(s, messages(v, "duplicate"))
+		}
+	})
+}
+
+// Validators announce a wallet's payment to the full peers for which their meshes have no room.
+func TestObserversOutsideTheMeshReceivePayments(t *testing.T) {
+	simulate(t, 2, func(s *simulation) {
+		all := s.startAll()
+		payer := s.startWallet("payer")
+		var observers []*testNode
+		for i := range 12 {
+			observers = append(observers, s.start(fmt.Sprint("c", i), -1))
+		}
+		s.ready(append(all, payer)...)
+		s.ready(observers...)
+		time.Sleep(2 * time.Second) // the meshes form
+		outside := slices.DeleteFunc(observers, func(n *testNode) bool { return n.Forwarded() })
+		require.NotEmpty(s, outside)
+
+		require.NoError(s, payer.PublishPayments(s.Context(), s.world.Now.ID(), s.world.Payments(1)))
+		s.until("a peer outside the mesh has the payment", 3*time.Second, func() bool {
+			return slices.ContainsFunc(outside, func(n *testNode) bool {
+				return n.count("allegro_gossip_messages_total", "topic", "tx", "result", "delivered") == 1
+			})
+		})
 	})
 }

@@ -33,6 +33,7 @@ type gossipRouter struct {
 	changed      func()       // called after subscriptions change; must not block
 	unsubscribed func(PeerID) // called when a peer has left its last topic; must not block
 	pubsub       *pubsub.PubSub
+	forwarder    *gossip.Forwarder
 	scores       atomic.Pointer[map[PeerID]*pubsub.PeerScoreSnapshot]
 	tails        tails
 
@@ -76,7 +77,7 @@ func newGossip(n *Node, sink sinks) (*gossipRouter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("p2p: starting gossip: %w", err)
 	}
-	g.pubsub = ps
+	g.pubsub, g.forwarder = ps, gossip.NewForwarder(ps)
 	return g, nil
 }
 
@@ -158,6 +159,7 @@ func (g *gossipRouter) leave(committeeID common.Hash) error {
 }
 
 func (g *gossipRouter) close() {
+	g.forwarder.Close()
 	for _, r := range g.joined() {
 		if err := g.leave(r.committee.ID()); err != nil {
 			log.Warnw("leaving topics", "err", err)

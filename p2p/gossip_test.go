@@ -93,7 +93,8 @@ func TestGossipVerdictOfSink(t *testing.T) {
 		}
 		publish := func(items ...fastpay.Payment) {
 			s.Helper()
-			require.NoError(s, client.PublishPayments(s.Context(), s.world.Now.ID(), items))
+			const reached = 1 // PublishPayments would count v1 until its pings time out
+			require.NoError(s, client.PublishRaw(s.Context(), s.world.Now.ID(), "tx", p2p.EncodePayload(fastpay.EncodePayments(items), reached)))
 			time.Sleep(2 * roundTrip)
 		}
 		forwarded := func() int { return int(v1.count("allegro_gossip_messages_total", "result", "delivered")) }

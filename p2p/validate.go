@@ -23,7 +23,10 @@ type ownMessage struct{}
 func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.ValidatorEx {
 	m := &g.metrics.gossip.Topics[kind]
 	return func(ctx context.Context, from PeerID, msg *pubsub.Message) pubsub.ValidationResult {
-		if _, own := msg.ValidatorData.(ownMessage); own {
+		switch msg.ValidatorData.(type) {
+		case gossip.Forwarded:
+			return pubsub.ValidationAccept
+		case ownMessage:
 			g.tails.publish(func() Heard { return newHeard(r.committee, kind, from, msg, time.Now(), true, nil) })
 			return pubsub.ValidationAccept
 		}
@@ -38,7 +41,8 @@ func (g *gossipRouter) validator(r *committeeTopics, kind gossip.Kind) pubsub.Va
 		}
 		g.tails.publish(func() Heard { return newHeard(r.committee, kind, from, msg, began, false, err) })
 		if err == nil {
-			if r.redundant(kind, from, origin, g.random) {
+			// If the selective forwarding fails, pubsub forwards the message to the whole mesh.
+			if r.redundant(kind, from, origin, g.random) && g.forwardToObservers(ctx, r, kind, msg) == nil {
 				msg.ValidatorData = gossip.Redundant{}
 				return pubsub.ValidationIgnore
 			}

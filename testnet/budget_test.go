@@ -47,22 +47,24 @@ func TestBudgets(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))  // the sizes of batches must not depend on the machine
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection empties pools and caches
 	for _, tc := range []struct {
-		lane   netfile.Lane
-		atOnce int
-		down   int // validators: 0 or 1
-		budget costs
+		lane        netfile.Lane
+		atOnce      int
+		down        int // validators: 0 or 1
+		aggregators int
+		budget      costs
 	}{
-		{netfile.PaymentLane, 1, 0, costs{10_800, 790, 12_000, 8, 37, 25.9, 7.4}},
-		{netfile.PaymentLane, 64, 0, costs{790, 143, 8_400, 0.32, 0.7, 6, 1.3}},
-		{netfile.PaymentLane, 64, 1, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
-		{netfile.VaultLane, 1, 0, costs{12_200, 920, 12_000, 9, 37, 25.9, 6.7}},
-		{netfile.VaultLane, 64, 0, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
+		{netfile.PaymentLane, 1, 0, 0, costs{9_900, 730, 10_500, 8, 25, 19.9, 7.4}},
+		{netfile.PaymentLane, 64, 0, 0, costs{790, 143, 8_400, 0.32, 0.7, 6, 1.3}},
+		{netfile.PaymentLane, 64, 1, 0, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
+		{netfile.PaymentLane, 1, 0, 1, costs{13_700, 1_020, 18_500, 12, 67, 30.9, 8.3}},
+		{netfile.VaultLane, 1, 0, 0, costs{11_300, 860, 10_500, 9, 25, 19.9, 6.7}},
+		{netfile.VaultLane, 64, 0, 0, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
-		t.Run(fmt.Sprintf("%s, %d at once, %d down", tc.lane, tc.atOnce, tc.down), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s, %d at once, %d down, %d aggregators", tc.lane, tc.atOnce, tc.down, tc.aggregators), func(t *testing.T) {
 			runtime.GC()
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				const rounds = 16
-				n := startMetered(t, ctx, tc.lane, tc.atOnce)
+				n := startMetered(t, ctx, tc.lane, tc.atOnce, tc.aggregators)
 				defer n.close(t)
 				if tc.down > 0 {
 					require.NoError(t, n.Remove("grace"))
@@ -90,11 +92,11 @@ type meteredNet struct {
 	calls           atomic.Int64  // to the chain's nodes
 }
 
-func startMetered(t *testing.T, ctx context.Context, lane netfile.Lane, payers int) *meteredNet {
+func startMetered(t *testing.T, ctx context.Context, lane netfile.Lane, payers, aggregators int) *meteredNet {
 	const enough = 1 << 20 // the elements take no memory
 	n := &meteredNet{accepted: make(chan struct{}, enough), final: make(chan struct{}, enough)}
 	n.virtual = startReady(t, ctx, 1, func(cfg *testnet.Config) {
-		cfg.Validators, cfg.Aggregators, cfg.Lane, cfg.BlockTime = 4, 0, lane, time.Second
+		cfg.Validators, cfg.Aggregators, cfg.Lane, cfg.BlockTime = 4, aggregators, lane, time.Second
 		cfg.Clients, cfg.MoreAccounts = cfg.Clients[:2], payers
 		for _, key := range cfg.MoreKeys("alice") {
 			n.payers = append(n.payers, crypto.PubkeyToAddress(key.PublicKey))

@@ -39,6 +39,6 @@ func Worst(errs []error) error {
 	return first
 }
 
-// Redundant is the ValidatorData of a message that was accepted but is not forwarded, because all subscribers have it.
+// Redundant is the ValidatorData of a message that was accepted but that pubsub must not forward, because all validators have it.
 // Pubsub reports such a message as ignored; the [Tracer] counts it as delivered.
 type Redundant struct{}
