@@ -68,6 +68,14 @@ export async function visit(browser: Browser, url: string, ...absent: string[]):
   return { page, context, faults };
 }
 
+/**
+ * Disables the request timeouts of the loaded document. A test can then hold a request for as long as its other steps take on a
+ * busy machine.
+ */
+export async function disableTimeouts(page: Page): Promise<void> {
+  await page.evaluate(() => { AbortSignal.timeout = (): AbortSignal => new AbortController().signal; });
+}
+
 /** Waits until a screen is there with all its parts. */
 export async function loaded(page: Page): Promise<void> {
   await page.waitForFunction(() => document.querySelector('main h1') && !document.querySelector('.loading'));

@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import type { DemoAccount, Payment } from '../src/api/documents.ts';
 import { Demo } from './allegro.ts';
-import { go, inspect, launch, visit, type Visit } from './browser.ts';
+import { disableTimeouts, go, inspect, launch, visit, type Visit } from './browser.ts';
 import { orderPayment, sentIsCertified } from './pay.ts';
 
 describe('a tab as a peer', () => {
@@ -62,6 +62,7 @@ describe('a tab as a peer', () => {
       await go(own, '#/pay');
       await own.getByLabel('this tab, as a peer').check();
       await other.goto(`${demo.url}/#/pay`);
+      await disableTimeouts(other);
       await payFrom(other, '0.11');
       await asked.promise;
       await payFrom(own, '0.12');

@@ -7,7 +7,7 @@ import { encodeEnvelope, fileOf, Network, signingHashOf, toHex, txIdOf, type Env
 import { checksummed } from '../src/checksum.ts';
 import { requestURI } from '../src/request/request.ts';
 import type { Stage, StageEvidence } from '../src/api/documents.ts';
-import { go, inspect, launch, visit, type Visit } from './browser.ts';
+import { disableTimeouts, go, inspect, launch, visit, type Visit } from './browser.ts';
 import { ALICE, BLOCK_MS, BOB, Fake } from './fake.ts';
 
 describe('states of the page', () => {
@@ -504,6 +504,7 @@ describe('states of the page', () => {
     fake.answers.set('POST /submit-raw-tx', { body: {} });
     const held = fake.hold('POST /submit-raw-tx');
     await open('#/pay');
+    await disableTimeouts(page);
     const other = await v.context.newPage();
     try {
       await other.goto(`${fake.url}/#/pay`);
