@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
@@ -203,6 +204,38 @@ func TestValidatorsRepairVotesThatGossipHasLost(t *testing.T) {
 		v.net.Heal()
 		waitBoard(t, ctx, dave, "settlement", func(b *fastpay.Board) bool { return b.Stage(id) == fastpay.StageFinalized })
 	})
+}
+
+// A validator loses power after the payee has its vote, but before it has gossiped that vote. The other validator obtains the
+// vote from whichever of the two remains, and settles the payment.
+func TestPaymentSettlesAfterACrashWithinARound(t *testing.T) {
+	t.Parallel()
+	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
+		for _, source := range []string{"validator", "payee"} {
+			t.Run(string(lane)+"/"+source, func(t *testing.T) {
+				inBubble(t, func(t *testing.T, ctx context.Context) {
+					v := startReady(t, ctx, 12, func(c *testnet.Config) { c.Aggregators, c.Lane = 0, lane })
+					defer v.close(t)
+					alice, bob, dave := v.Peer("alice"), v.Peer("bob"), v.Peer("dave")
+					first := payCents(t, ctx, alice, bob, 100)
+					// The gossip of the first vote ends a round, so the next round is a long one.
+					waitBoard(t, ctx, dave, "the first QC", func(b *fastpay.Board) bool { _, held := b.QC(first); return held })
+					id := payCents(t, ctx, alice, bob, 100)
+					disk := v.crash(t, "edgar")
+					require.NoError(t, alice.Stop())
+					if source == "validator" {
+						require.NoError(t, bob.Stop())
+					}
+					require.Equal(t, fastpay.StageAccepted, stage(dave, id))
+					if source == "validator" {
+						v.restart(t, "edgar", disk)
+					}
+					waitStage(t, ctx, dave, id, fastpay.StageFinalized)
+					require.NotNil(t, qc(t, dave, id))
+				})
+			})
+		}
+	}
 }
 
 // requireAgreement waits until every running peer has the payments in the same terminal stage with their QCs, and all
