@@ -60,7 +60,7 @@ const noAuthor = -1
 
 // redundant reports whether a received message has reached all validators and need not be forwarded to them. It ignores
 // validators that this node cannot reach either. Evidence is always forwarded. So is a Head if wallets subscribe, because
-// selecting among thousands of them costs more than the few copies.
+// selective forwarding visits every subscriber, and there can be thousands.
 //
 // A dishonest validator could send conflicting votes to different peers and claim that all have received them. Only
 // forwarding reveals the conflict. So each peer that receives votes from their author forwards them with a probability

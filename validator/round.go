@@ -19,7 +19,7 @@ const (
 	// roundInterval is the time between the ends of small rounds that only validators receive. They use the votes for
 	// settlement, which waits for a block anyway.
 	roundInterval = 100 * time.Millisecond
-	// largeRound is the number of votes from which hashing a round again for each ballot costs more than gossiping it.
+	// largeRound is the number of votes that end that wait. It limits the cost of hashing the round again for each ballot.
 	largeRound = 64
 	// busyLane is the number of one lane's votes that the other validators require promptly, because they refuse a lane
 	// with [fastpay.MaxDepth] uncertified payments.
