@@ -10,7 +10,6 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
-	"github.com/go-faster/jx"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
@@ -184,7 +183,7 @@ func (q *logQuery) apply(result json.RawMessage) error {
 
 // eachLog calls visit for each log in the result of a query for the block.
 func (b *block) eachLog(result json.RawMessage, visit func(*types.Log) error) error {
-	err := readLogs(jx.DecodeBytes(result), func(log *types.Log) error {
+	err := readLogsInParts(result, logPartSize, func(log *types.Log) error {
 		if log.BlockHash != b.Hash {
 			return fmt.Errorf("a log belongs to block %s", log.BlockHash)
 		}

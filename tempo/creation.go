@@ -65,7 +65,7 @@ func (c *Chain) constructorLog(ctx context.Context, vault common.Address) (*type
 		return nil, err
 	}
 	var logs logList
-	if err := c.call(ctx, query{"eth_getLogs", []any{filter.in(block.Hash)}, &logs}); err != nil {
+	if err := c.call(ctx, query{"eth_getLogs", []any{filter.in(block.Hash)}, resultFunc(logs.decode)}); err != nil {
 		return nil, err
 	}
 	if len(logs) > 0 {

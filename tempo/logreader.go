@@ -2,6 +2,7 @@ package tempo
 
 import (
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -115,10 +116,10 @@ func (r *logReader) readData(d *jx.Decoder) error {
 // logList is a fully decoded result of eth_getLogs.
 type logList []types.Log
 
-// read implements [resultReader].
-func (l *logList) read(d *jx.Decoder) error {
+// decode is the list's [resultFunc].
+func (l *logList) decode(result json.RawMessage) error {
 	*l = nil
-	return readLogs(d, func(shared *types.Log) error {
+	return readLogsInParts(result, logPartSize, func(shared *types.Log) error {
 		log := *shared
 		log.Topics, log.Data = slices.Clone(log.Topics), slices.Clone(log.Data)
 		*l = append(*l, log)

@@ -9,7 +9,6 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
-	"github.com/go-faster/jx"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 
@@ -136,7 +135,7 @@ func FuzzLogs(f *testing.F) {
 	f.Add([]byte(` [ {"removed": false, "x": {"a": ["]"]}} ]`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var logs logList
-		if logs.read(jx.DecodeBytes(text)) != nil || !json.Valid(text) {
+		if logs.decode(text) != nil || !json.Valid(text) {
 			return
 		}
 		var want []logFields

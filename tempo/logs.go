@@ -54,7 +54,7 @@ func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (found logList, refused bool, err error) {
 	n := c.failover.active()
 	span := to - from + 1
-	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, &found})
+	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, resultFunc(found.decode)})
 	if err != nil {
 		nodeErr, answered := errors.AsType[*nodeError](err)
 		refused = answered && from < to && !nodeErr.rateLimited() && !errors.Is(err, errUnsupported)

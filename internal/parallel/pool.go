@@ -1,4 +1,4 @@
-// Package parallel spreads signature work over the CPU cores.
+// Package parallel spreads work such as signatures and decoding over the CPU cores.
 package parallel
 
 import (
