@@ -196,13 +196,15 @@ func writeRequest(queries []query) ([]byte, error) {
 
 var errNotJSONRPC = errors.New("the body is not a JSON-RPC response")
 
-// readResponses parses a response body into one response for each query. The results alias text.
+// readResponses parses a response body into one response for each query. The results alias text, and may be
+// invalid JSON.
 func readResponses(text []byte, responses []response) (err error) {
 	for i := range responses {
 		responses[i] = response{err: errMissingResult}
 	}
-	read := func(d *jx.Decoder) error {
-		id, r, err := readResponse(d)
+	s := wire.NewScanner(text)
+	read := func() error {
+		id, r, err := readResponse(s)
 		if len(responses) == 1 && r.result == nil {
 			id = 1 // an error without an id refers to the whole request, and so to its only query
 		}
@@ -211,38 +213,37 @@ func readResponses(text []byte, responses []response) (err error) {
 		}
 		return err
 	}
-	d := jx.DecodeBytes(text)
 	switch {
 	case len(responses) == 1:
-		err = read(d)
-	case d.Next() == jx.Object: // an error for the whole batch
+		err = read()
+	case s.At('{'): // an error for the whole batch
 		var whole response
-		_, whole, err = readResponse(d)
+		_, whole, err = readResponse(s)
 		if nodeErr, ok := errors.AsType[*nodeError](whole.err); ok && nodeErr.rateLimited() {
 			return nodeErr
 		}
 	default:
-		err = d.Arr(func(d *jx.Decoder) error {
-			if d.Next() == jx.Null {
-				return d.Null()
+		err = s.Array(func() error {
+			if s.At('n') { // null
+				_, err := s.Value()
+				return err
 			}
-			return read(d)
+			return read()
 		})
 	}
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return io.ErrUnexpectedEOF
-	case err != nil || !errors.Is(d.Skip(), io.EOF):
+	case err != nil || !s.Done():
 		return errNotJSONRPC
 	}
 	return nil
 }
 
 // readResponse parses one response. id is 0 if it is missing or not a number.
-func readResponse(d *jx.Decoder) (id uint64, r response, err error) {
+func readResponse(s *wire.Scanner) (id uint64, r response, err error) {
 	r.err = rpc.ErrNoResult
-	err = d.ObjBytes(func(d *jx.Decoder, key []byte) error {
-		value, err := d.Raw()
+	err = s.Object(func(key []byte, value jx.Raw) {
 		switch {
 		case string(key) == "id":
 			id, _ = strconv.ParseUint(string(value), 10, 64)
@@ -251,7 +252,6 @@ func readResponse(d *jx.Decoder) (id uint64, r response, err error) {
 		case string(key) == "error" && value.Type() != jx.Null:
 			r = response{err: readError(value)}
 		}
-		return err
 	})
 	return id, r, err
 }

@@ -1,5 +1,5 @@
-// Package wire reads and writes the hex values of Ethereum's JSON-RPC without allocating. Logs make up most of a busy
-// chain's traffic, and encoding/json takes about eight times as long to process them.
+// Package wire splits the responses of Ethereum's JSON-RPC, and reads and writes their hex values without allocating. Logs
+// make up most of a busy chain's traffic, and encoding/json takes about eight times as long to process them.
 package wire
 
 import (
