@@ -142,14 +142,10 @@ const maxFilterAccounts = 1_000
 
 // accountQueries returns the queries for a filter that lists accounts at one topic position. It omits accounts that the
 // block's bloom filter rules out, and splits the rest into lists that nodes accept.
-func (b *block) accountQueries(kind int, filter logFilter, position int) []logQuery {
-	if !filter.mayMatch(b.bloom) {
-		return nil
-	}
-	var queries []logQuery
+func (f *Follower) accountQueries(b *block, kind int, filter logFilter, position int) (queries []logQuery) {
 	named := filter.Topics[position]
 	if b.bloom != nil {
-		named = slices.DeleteFunc(slices.Clone(named), func(a common.Hash) bool { return !types.BloomLookup(*b.bloom, a) })
+		named = slices.DeleteFunc(slices.Clone(named), func(a common.Hash) bool { return !f.accountBits.Topic(a).In(b.bloom) })
 	}
 	for some := range slices.Chunk(named, maxFilterAccounts) {
 		part := filter

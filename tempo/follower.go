@@ -12,6 +12,7 @@ import (
 	"github.com/holiman/uint256"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allegro-p2p/allegro/tempo/internal/bloom"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
@@ -128,6 +129,7 @@ type Follower struct {
 	span            int         // blocks read per poll, 1 to cfg.MaxRange
 	fastGrowthLimit int         // span doubles up to this value and then grows by one, because a larger span has failed
 	narrowing       narrowing
+	accountBits     bloom.Cache // every block is tested for thousands of accounts
 
 	mu       sync.Mutex // guards the fields below
 	status   Status

@@ -16,7 +16,7 @@ func TestImports(t *testing.T) {
 	for _, path := range strings.Fields(string(out)) {
 		require.False(t, strings.HasPrefix(path, "github.com/libp2p/"), path)
 		if primary, ok := strings.CutPrefix(path, module); ok {
-			require.Contains(t, []string{"internal/parallel", "internal/wake", "tempo", "tempo/internal/wire", "tempo/tx76"}, primary)
+			require.Contains(t, []string{"internal/parallel", "internal/wake", "tempo", "tempo/internal/bloom", "tempo/internal/wire", "tempo/tx76"}, primary)
 		}
 	}
 }

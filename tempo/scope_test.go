@@ -153,7 +153,7 @@ func TestAccountsAreAskedForInParts(t *testing.T) {
 		all = append(all, addressWord(common.Address{1, byte(i), byte(i >> 8)}))
 	}
 	filter := logFilter{Topics: [][]common.Hash{{TopicTransfer}, all}}
-	parts := new(block).accountQueries(sentLogs, filter, 1)
+	parts := new(Follower).accountQueries(new(block), sentLogs, filter, 1)
 	require.Len(t, parts, 5)
 	sent := 0
 	for _, q := range parts {
@@ -164,11 +164,11 @@ func TestAccountsAreAskedForInParts(t *testing.T) {
 
 	n := newFakeNode(t)
 	n.extend(payment{from: common.Address{1, 7}, to: common.Address{1, 8}, amount: 1})
-	named := (&block{bloom: &wireOf(n.canonical[1]).LogsBloom}).accountQueries(sentLogs, filter, 1)
+	named := new(Follower).accountQueries(&block{bloom: &wireOf(n.canonical[1]).LogsBloom}, sentLogs, filter, 1)
 	require.Len(t, named, 1)
 	require.Contains(t, named[0].Topics[1], addressWord(common.Address{1, 7}))
 	require.Less(t, len(named[0].Topics[1]), 10)
-	require.Empty(t, new(block).accountQueries(sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "no accounts")
+	require.Empty(t, new(Follower).accountQueries(new(block), sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "no accounts")
 }
 
 // Combining several steps follows only the accounts that all of them cover.

@@ -116,7 +116,7 @@ func (s tokenSource) newBlockQueries(f *Follower, b *block) []logQuery {
 	if b.senders == nil {
 		return []logQuery{{block: b, kind: nonceLogs, logFilter: s.outcomeFilter(nil, keys)}}
 	}
-	return b.accountQueries(nonceLogs, s.outcomeFilter(addressWords(b.senders), keys), 1)
+	return f.accountQueries(b, nonceLogs, s.outcomeFilter(addressWords(b.senders), keys), 1)
 }
 
 func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery {
@@ -132,7 +132,7 @@ func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accou
 	sent, received := filter, filter
 	sent.Topics = append(slices.Clip(sent.Topics), slices.DeleteFunc(slices.Clone(holders), b.debits.covers))
 	received.Topics = append(slices.Clip(received.Topics), nil, holders)
-	return append(b.accountQueries(sentLogs, sent, 1), b.accountQueries(receivedLogs, received, 2)...)
+	return append(f.accountQueries(b, sentLogs, sent, 1), f.accountQueries(b, receivedLogs, received, 2)...)
 }
 
 // outcomeQueries requests the transfers of the outcomes in the lanes that this peer holds, and marks the other outcomes as
@@ -155,7 +155,7 @@ func (tokenSource) outcomeQueries(f *Follower, b *block) []logQuery {
 		return nil
 	}
 	b.debits = senderDebits{senders: distinct(senders), tokens: f.cfg.Tokens}
-	return b.accountQueries(senderTransferLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, b.debits.senders}}, 1)
+	return f.accountQueries(b, senderTransferLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer, TopicTransferWithMemo}, b.debits.senders}}, 1)
 }
 
 // completeBlocks reads a transaction's receipt if the logs show no transfer with a memo from its sender, as after a revert.

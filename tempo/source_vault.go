@@ -108,7 +108,7 @@ func (s vaultSource) newBlockQueries(f *Follower, b *block) []logQuery {
 	b.accounts = f.followedAccounts()
 	moves.Topics = append(moves.Topics, nil, addressWords(b.senders)) // the payer of a move, or the owner who exits
 	credits := logFilter{Address: vault, Topics: [][]common.Hash{{topicMoved, topicMovedV2}, nil, nil, addressWords(b.accounts)}}
-	return slices.Concat(b.accountQueries(vaultLogs, moves, 2), b.accountQueries(vaultCreditLogs, credits, 3), []logQuery{created})
+	return slices.Concat(f.accountQueries(b, vaultLogs, moves, 2), f.accountQueries(b, vaultCreditLogs, credits, 3), []logQuery{created})
 }
 
 func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []logQuery { return nil }

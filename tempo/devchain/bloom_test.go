@@ -9,11 +9,12 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/internal/bloom"
 )
 
 // The filters equal Ethereum's, even if an address is both an emitter and a topic.
 func TestBloomOf(t *testing.T) {
-	blooms := make(bloomCache)
+	blooms := new(bloom.Cache)
 	for i := range byte(100) {
 		emitter := common.Address{i, 1}
 		r := &types.Receipt{Logs: []*types.Log{
@@ -21,7 +22,7 @@ func TestBloomOf(t *testing.T) {
 			{Address: tempo.PathUSD, Topics: []common.Hash{{i / 2}}},
 			{Address: common.Address{i / 3}},
 		}}
-		if got, want := blooms.bloomOf(r.Logs), types.CreateBloom(r); got != want {
+		if got, want := bloomOf(blooms, r.Logs), types.CreateBloom(r); got != want {
 			t.Fatalf("filter %d: %x, want %x", i, got, want)
 		}
 	}

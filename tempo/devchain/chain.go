@@ -13,6 +13,8 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/triedb"
 	"github.com/ipfs/go-log/v2"
+
+	"github.com/allegro-p2p/allegro/tempo/internal/bloom"
 )
 
 var logger = log.Logger("allegro/devchain")
@@ -35,7 +37,7 @@ type Chain struct {
 	// after the latest block, or nil if it must be reloaded.
 	buildMu sync.Mutex
 	world   *world
-	blooms  bloomCache
+	blooms  *bloom.Cache
 
 	// admissionMu guards admissionState, the state after the latest block against which incoming transactions are
 	// validated.
@@ -75,7 +77,7 @@ func New(cfg Config) (_ *Chain, err error) {
 		// The hash scheme keeps every referenced root readable and has no
 		// goroutines of its own.
 		db:     state.NewDatabase(triedb.NewDatabase(rawdb.NewMemoryDatabase(), triedb.HashDefaults), nil),
-		blooms: make(bloomCache),
+		blooms: new(bloom.Cache),
 		byHash: make(map[common.Hash]*block),
 		byTx:   make(map[common.Hash]txLocation),
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holiman/uint256"
 
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/internal/bloom"
 )
 
 // verdict is the decision about a pending transaction while a block is built.
@@ -24,7 +25,7 @@ const (
 // executor runs the transactions of one block sequentially.
 type executor struct {
 	*world
-	blooms   bloomCache
+	blooms   *bloom.Cache
 	fork     Fork
 	chainID  uint64
 	header   *types.Header
@@ -186,6 +187,6 @@ func (x *executor) receipt(s *signedTx, used uint64, success bool, price *uint25
 		l.TxHash, l.TxIndex, l.Index = s.hash, uint(len(x.txs)), x.logCount
 		x.logCount++
 	}
-	r.Bloom = x.blooms.bloomOf(r.Logs)
+	r.Bloom = bloomOf(x.blooms, r.Logs)
 	return r
 }
