@@ -175,15 +175,10 @@ func writeRequest(queries []query) ([]byte, error) {
 			if j > 0 {
 				text = append(text, ',')
 			}
-			if raw, ok := arg.(hexutil.Bytes); ok { // a raw transaction, which makes up most of the bytes sent
-				text = wire.AppendHex(text, raw)
-				continue
-			}
-			written, err := json.Marshal(arg)
-			if err != nil {
+			var err error
+			if text, err = appendArgument(text, arg); err != nil {
 				return nil, err
 			}
-			text = append(text, written...)
 		}
 		text = append(text, "]}"...)
 	}
@@ -192,6 +187,18 @@ func writeRequest(queries []query) ([]byte, error) {
 	}
 	text[0] = '['
 	return append(text, ']'), nil
+}
+
+// appendArgument appends an argument as JSON. Raw transactions and log filters make up most of the bytes sent.
+func appendArgument(text []byte, arg any) ([]byte, error) {
+	switch arg := arg.(type) {
+	case hexutil.Bytes:
+		return wire.AppendHex(text, arg), nil
+	case logFilter:
+		return arg.appendJSON(text)
+	}
+	written, err := json.Marshal(arg)
+	return append(text, written...), err
 }
 
 var errNotJSONRPC = errors.New("the body is not a JSON-RPC response")

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
 	"github.com/stretchr/testify/require"
 )
@@ -43,4 +45,32 @@ func TestResultsOutliveTheirResponses(t *testing.T) {
 		}
 		c.Close()
 	}
+}
+
+// HTTP requests have the same arguments as those that go-ethereum's client sends over a WebSocket.
+func TestArgumentsEqualTheirStandardEncoding(t *testing.T) {
+	filter := logFilter{Address: []common.Address{PathUSD}, Topics: [][]common.Hash{{TopicTransfer}, nil, {}, {{1}, {2}}}}
+	for _, arg := range []any{
+		filter.in(common.Hash{3}), filter.within(0, 9), logFilter{}, logFilter{Topics: [][]common.Hash{}}, hexutil.Bytes{1, 2}, Latest,
+	} {
+		want, err := json.Marshal(arg)
+		require.NoError(t, err)
+		got, err := appendArgument([]byte("["), arg)
+		require.NoError(t, err)
+		require.Equal(t, "["+string(want), string(got))
+	}
+}
+
+// Splitting a response does not validate an array, so decoding must reject an invalid one.
+func TestInvalidArrayInAResponse(t *testing.T) {
+	_, _, logs := blockOfLogs(t, 200)
+	invalid := strings.TrimSuffix(string(logs), "}]") + `,"unknown":tru}]`
+	responses := make([]response, 2)
+	require.NoError(t, readResponses([]byte(`[{"id":1,"result":`+invalid+`},{"id":2,"result":`+string(logs)+`}]`), responses))
+	var list logList
+	for _, into := range []any{resultFunc(list.decode), new(receipt), new(rpcHeader), new(json.RawMessage)} {
+		require.ErrorIs(t, decode(responses[0].result, into), ErrBadAnswer, "%T", into)
+	}
+	require.NoError(t, decode(responses[1].result, resultFunc(list.decode)))
+	require.Len(t, list, 400)
 }

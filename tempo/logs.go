@@ -1,7 +1,9 @@
 package tempo
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +11,8 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/allegro-p2p/allegro/tempo/internal/wire"
 )
 
 // logFilter is the parameter of eth_getLogs. Either BlockHash or both ends of the range are set.
@@ -30,6 +34,22 @@ func (f logFilter) within(from, to uint64) logFilter {
 func (f logFilter) in(hash common.Hash) logFilter {
 	f.BlockHash = &hash
 	return f
+}
+
+// appendJSON appends the same text as json.Marshal, which would allocate for each of the thousands of accounts in the topics.
+func (f logFilter) appendJSON(text []byte) ([]byte, error) {
+	topics := f.Topics
+	f.Topics = nil
+	others, err := json.Marshal(f)
+	if err != nil {
+		return nil, err
+	}
+	text = append(text, bytes.TrimSuffix(others, []byte("null}"))...) // Topics is the last field
+	text = wire.AppendArray(text, topics, func(text []byte, position []common.Hash) []byte {
+		text = slices.Grow(text, len(position)*(len(`"0x",`)+2*common.HashLength))
+		return wire.AppendArray(text, position, func(text []byte, topic common.Hash) []byte { return wire.AppendHex(text, topic[:]) })
+	})
+	return append(text, '}'), nil
 }
 
 // mayMatch reports whether a block with the given bloom filter can have matching logs. It is true for a nil bloom.

@@ -26,6 +26,21 @@ func AppendQuantity(text []byte, x uint64) []byte {
 	return append(strconv.AppendUint(text, x, 16), '"')
 }
 
+// AppendArray appends a JSON array, or null if elements is nil.
+func AppendArray[T any](text []byte, elements []T, appendElement func([]byte, T) []byte) []byte {
+	if elements == nil {
+		return append(text, "null"...)
+	}
+	text = append(text, '[')
+	for i, e := range elements {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		text = appendElement(text, e)
+	}
+	return append(text, ']')
+}
+
 // Digits reads a string that starts with 0x, and returns the rest. The result may alias the decoder's input.
 func Digits(d *jx.Decoder) ([]byte, error) {
 	text, err := d.StrBytes()
