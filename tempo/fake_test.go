@@ -127,7 +127,7 @@ func (n *fakeNode) make(parent *fakeBlock, payments ...payment) *fakeBlock {
 
 // execute runs a payment at the end of b.
 func (n *fakeNode) execute(b *fakeBlock, index int, p payment) {
-	hash := crypto.Keccak256Hash(b.Hash[:], []byte{byte(index)})
+	hash := crypto.Keccak256Hash(b.Hash[:], binary.AppendUvarint(nil, uint64(index)))
 	nonce := b.nonces[p.from]
 	b.nonces[p.from]++
 	amount := *uint256.NewInt(p.amount)
