@@ -143,6 +143,9 @@ const maxFilterAccounts = 1_000
 // accountQueries returns the queries for a filter that lists accounts at one topic position. It omits accounts that the
 // block's bloom filter rules out, and splits the rest into lists that nodes accept.
 func (f *Follower) accountQueries(b *block, kind int, filter logFilter, position int) (queries []logQuery) {
+	if events := (logFilter{Address: filter.Address, Topics: filter.Topics[:position]}); !events.mayMatch(b.bloom) {
+		return nil
+	}
 	named := filter.Topics[position]
 	if b.bloom != nil {
 		named = slices.DeleteFunc(slices.Clone(named), func(a common.Hash) bool { return !f.accountBits.Topic(a).In(b.bloom) })

@@ -168,6 +168,8 @@ func TestAccountsAreAskedForInParts(t *testing.T) {
 	require.Len(t, named, 1)
 	require.Contains(t, named[0].Topics[1], addressWord(common.Address{1, 7}))
 	require.Less(t, len(named[0].Topics[1]), 10)
+	filter.Topics[0] = []common.Hash{TopicPauseStateUpdate}
+	require.Empty(t, new(Follower).accountQueries(&block{bloom: &wireOf(n.canonical[1]).LogsBloom}, sentLogs, filter, 1), "no such event")
 	require.Empty(t, new(Follower).accountQueries(new(block), sentLogs, logFilter{Topics: [][]common.Hash{{TopicTransfer}, {}}}, 1), "no accounts")
 }
 
