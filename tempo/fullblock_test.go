@@ -74,6 +74,12 @@ func TestBlockWithManyPayers(t *testing.T) {
 	}
 }
 
+// Hashing an account allocates, so this budget shows that a block does not hash the followed accounts again.
+func TestFollowedAccountsCauseNoAllocations(t *testing.T) {
+	_, read := busyBlock(t, 10)
+	require.Less(t, testing.AllocsPerRun(5, func() { read() }), float64(maxRecentAccounts))
+}
+
 // BenchmarkReadBlock measures the time in which a validator reads a block, up to Tempo's full size.
 func BenchmarkReadBlock(b *testing.B) {
 	for _, payments := range []int{10, 500, 10_000} {

@@ -73,4 +73,8 @@ func TestInvalidArrayInAResponse(t *testing.T) {
 	}
 	require.NoError(t, decode(responses[1].result, resultFunc(list.decode)))
 	require.Len(t, list, 400)
+
+	// An array within an object, as in a receipt, is validated with the response.
+	require.NoError(t, readResponses([]byte(`{"id":1,"result":{"logs":`+string(logs)+`}}`), responses[:1]))
+	require.ErrorIs(t, readResponses([]byte(`{"id":1,"result":{"logs":`+invalid+`}}`), responses[:1]), errNotJSONRPC)
 }
