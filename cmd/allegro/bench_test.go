@@ -9,6 +9,7 @@ import (
 func TestBenchRefuses(t *testing.T) {
 	for _, args := range [][]string{
 		{"x"}, {"--validators", "0"}, {"--rtt", "-1s"}, {"--for", "0s"}, {"--rate", "0"}, {"--rate", "much"}, {"--rate", "NaN"},
+		{"--payees", "-1"}, {"--payees", "4"}, {"--payees", "2", "--table"},
 		{"--rate", "5", "--in-flight", "2"}, {"--in-flight", "0"}, {"--chain-depth", "4", "--accounts", "4"}, {"--chain-depth", "32"}, {"--accounts", "5"},
 	} {
 		command(t, nil, append([]string{"bench"}, args...)...).expect(t, cli.ExitUsage)

@@ -26,16 +26,15 @@ const (
 // With [Config.Settle], all of them must already be on the chain.
 func (n *Network) Check(ctx context.Context) (certificates int, err error) {
 	accounts := make(map[common.Address]*tempo.Account, len(n.payers))
-	for i, p := range n.payers {
+	for _, p := range n.payers {
 		account, _, err := n.net.Clients()[0].Account(ctx, p.address)
 		if err != nil {
 			return 0, fmt.Errorf("check: %w", err)
 		}
 		accounts[p.address] = &account
-		before := n.payers[(i+len(n.payers)-1)%len(n.payers)]
-		if settled := n.cfg.Settle; settled && (account.Nonce != p.certified.Load() || account.Balance.Uint64() != balance+before.certified.Load()-p.certified.Load()) {
+		if settled := n.cfg.Settle; settled && (account.Nonce != p.certified.Load() || account.Balance.Uint64() != balance+p.received.Load()-p.certified.Load()) {
 			return 0, fmt.Errorf("check: the chain shows %d payments from %s and a balance of %s, but %d outgoing and %d incoming payments are certified",
-				account.Nonce, p.address, account.Balance.Dec(), p.certified.Load(), before.certified.Load())
+				account.Nonce, p.address, account.Balance.Dec(), p.certified.Load(), p.received.Load())
 		}
 	}
 	held, err := n.certificates()

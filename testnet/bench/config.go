@@ -26,6 +26,9 @@ type Config struct {
 	Signers bool
 	// Down is the number of validators that are stopped before the measurement. The others must form a quorum.
 	Down int
+	// Payees is the number of accounts that each account pays in turn; 0 means 1. They belong to different clients, which do
+	// not receive each other's payments and therefore fetch them as dependencies.
+	Payees int
 	// Tell notifies the payees' applications of certified payments.
 	Tell bool
 	// Dir is the directory, on the disk to measure, in which the peers store their data. Everything is removed
@@ -63,6 +66,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%d clients: must be between 1 and 100", c.Clients)
 	case c.Accounts < 2 || c.Accounts%c.Clients != 0:
 		return fmt.Errorf("%d accounts for %d clients: must be at least 2 and a multiple of the number of clients", c.Accounts, c.Clients)
+	case c.Payees < 0 || c.Payees > max(c.Clients-1, 1):
+		return fmt.Errorf("%d payees per account: must be between 1 and %d with %d clients", c.Payees, max(c.Clients-1, 1), c.Clients)
 	case c.Aggregators < 0 || c.RoundTrip < 0:
 		return errors.New("aggregators and round trip must not be negative")
 	case c.Down < 0 || c.running() < quorumOf(c.Validators):

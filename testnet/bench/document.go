@@ -46,6 +46,8 @@ type NetworkDocument struct {
 	Down int `json:"down,omitempty"`
 	// Aggregators is the number of aggregators. The ceiling does not count their signature checks.
 	Aggregators int `json:"aggregators,omitempty"`
+	// Payees is the number of accounts that each account pays in turn; 0 means 1.
+	Payees int `json:"payees,omitempty"`
 }
 
 // BlockCeiling is the number of vault payments that one block can settle, however fast they are certified.
@@ -148,7 +150,7 @@ type RowDocument struct {
 }
 
 func (c *Config) document(l Load) *NetworkDocument {
-	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling, c.Down, c.Aggregators}
+	return &NetworkDocument{c.Validators, c.Clients, c.Accounts, ms(c.RoundTrip), l.Rate, l.InFlight, l.Depth, l.For.Seconds(), c.kind().ceiling, c.Down, c.Aggregators, c.Payees}
 }
 
 // newDocument returns a document for this machine and the current time.

@@ -150,7 +150,7 @@ func (t *table) restartValidators(ctx context.Context, n *Network) error {
 	begin := time.Now()
 	starting.Go(func() error { return n.net.RestartAll(ctx, names...) })
 	p := n.payers[0]
-	id, err := p.pay(ctx, client.Parents{Auto: true})
+	id, err := p.pay(ctx, p.payee, client.Parents{Auto: true})
 	if err == nil {
 		var stage fastpay.Stage
 		if stage, err = p.wallet.Wait(ctx, id, fastpay.StageCertified); err == nil && stage.Rank() < fastpay.StageCertified.Rank() {
@@ -161,7 +161,7 @@ func (t *table) restartValidators(ctx context.Context, n *Network) error {
 	if err := errors.Join(err, starting.Wait()); err != nil {
 		return err
 	}
-	p.certified.Add(1)
+	p.countCertified(p.payee)
 	t.add(restarted, took.Seconds(), "%d validators, after %d payments", n.cfg.Validators, t.Payments)
 	_, err = n.settle(ctx)
 	return err

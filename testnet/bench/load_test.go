@@ -59,6 +59,16 @@ func TestNeverMoreThanAsked(t *testing.T) {
 	}
 }
 
+func TestPayeesTakeTurns(t *testing.T) {
+	n, _ := instantNetwork(5)
+	n.payers[0].payees = 3
+	_, err := n.Run(t.Context(), Load{InFlight: 1, Payers: 1, For: time.Minute, Most: 7})
+	require.NoError(t, err)
+	for i, want := range []uint64{0, 2, 3, 2, 0} {
+		require.Equal(t, want, n.payers[i].received.Load(), "account %d", i)
+	}
+}
+
 // BenchmarkLoad measures the benchmark's own overhead per payment.
 func BenchmarkLoad(b *testing.B) {
 	for name, load := range map[string]Load{"in flight": {InFlight: 2, For: time.Hour}, "at a rate": {Rate: 1e9, For: time.Hour}} {

@@ -17,7 +17,6 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/testnet/processes"
-	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 	"golang.org/x/sync/errgroup"
@@ -55,17 +54,6 @@ type Network struct {
 
 	stopBlocks context.CancelFunc
 	blocks     chan error // receives the result of makeBlocks; nil if the chain produces its own blocks
-}
-
-// payer is an account that pays the next one.
-type payer struct {
-	peer      string // that holds it
-	wallet    Wallet
-	address   common.Address
-	notified  bool   // its payments are delivered to a listener
-	payee     *payer // nil in an existing network
-	order     client.Order
-	certified atomic.Uint64 // number of its certified payments
 }
 
 // Start starts a network and makes every account pay once. Unlike [Measure], it stores the peers' data directly in
@@ -115,9 +103,9 @@ func Start(ctx context.Context, cfg Config) (_ *Network, err error) {
 		}
 	}
 	for i, p := range n.payers {
-		p.payee = n.payers[(i+1)%len(n.payers)]
+		p.payee, p.payees = n.payers[(i+1)%len(n.payers)], cfg.Payees
 		p.notified = cfg.Tell && p.payee.peer != p.peer // payments within a wallet are not orders
-		p.order = client.Order{From: p.address, To: p.payee.address, Asset: testnet.Asset, Amount: *uint256.NewInt(1)}
+		p.order = client.Order{From: p.address, Asset: testnet.Asset, Amount: *uint256.NewInt(1)}
 	}
 	if err := n.payFirst(ctx); err != nil {
 		return nil, fmt.Errorf("first payments: %w", err)
@@ -197,14 +185,14 @@ func (n *Network) payFirst(ctx context.Context) error {
 	g.SetLimit(firstAtOnce)
 	for _, p := range n.payers {
 		g.Go(func() error {
-			id, err := p.pay(ctx, client.Parents{Auto: true})
+			id, err := p.pay(ctx, p.payee, client.Parents{Auto: true})
 			if err != nil {
 				return err
 			}
 			if stage, err := p.wallet.Wait(ctx, id, fastpay.StageFinalized); err != nil || stage != fastpay.StageFinalized {
 				return errors.Join(fmt.Errorf("payment %s is %s", id, stage), err)
 			}
-			p.certified.Add(1)
+			p.countCertified(p.payee)
 			n.cfg.report("first payments", float64(done.Add(1))/float64(len(n.payers)))
 			return nil
 		})
@@ -254,12 +242,6 @@ func (n *Network) endBlocks() error {
 	err := <-n.blocks
 	n.blocks = nil
 	return err
-}
-
-func (p *payer) pay(ctx context.Context, parents client.Parents) (fastpay.ID, error) {
-	order := p.order
-	order.Parents = parents
-	return p.wallet.Pay(ctx, order)
 }
 
 // Close stops the network.

@@ -66,6 +66,9 @@ func (d *Document) lead() string {
 		if n.RoundTripMs > 0 {
 			parts = append(parts, fmt.Sprintf("%s ms between any two peers", digits(n.RoundTripMs)))
 		}
+		if n.Payees > 1 {
+			parts = append(parts, fmt.Sprintf("%d payees per account", n.Payees))
+		}
 		if n.ChainDepth > 0 {
 			parts = append(parts, fmt.Sprintf("chains of %d payments", n.ChainDepth+1))
 		}

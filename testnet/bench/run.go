@@ -230,7 +230,11 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 		if made := r.made.Add(1); r.load.Most > 0 && made > int64(r.load.Most) {
 			return true
 		}
-		id, err := p.pay(ctx, parents)
+		payee := p.payee // the payer of the dependent payment
+		if i == r.load.Depth {
+			payee = p.nextPayee()
+		}
+		id, err := p.pay(ctx, payee, parents)
 		if err != nil {
 			r.record(record{}, err)
 			return false
@@ -239,7 +243,7 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 		stage, err := p.wallet.Wait(ctx, id, fastpay.StageCertified)
 		if err == nil && stage.Rank() >= fastpay.StageCertified.Rank() {
 			rec.certified = time.Since(r.begin)
-			p.certified.Add(1)
+			p.countCertified(payee)
 		}
 		r.record(rec, nil)
 		if rec.certified == 0 {
@@ -248,7 +252,7 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 		if i == r.load.Depth {
 			break
 		}
-		if _, err := p.payee.wallet.Wait(ctx, id, fastpay.StageCertified); err != nil {
+		if _, err := payee.wallet.Wait(ctx, id, fastpay.StageCertified); err != nil {
 			return false
 		}
 		parents, intended = client.Parents{IDs: []fastpay.ID{id}}, time.Now()

@@ -45,6 +45,7 @@ func TestUnmeasurableConfigurationsAreRefused(t *testing.T) {
 		"to leave a quorum":    func(c *Config) { c.Down = 2 },
 		"-1 of 4 validators":   func(c *Config) { c.Down = -1 },
 		"stopped validators":   func(c *Config) { c.Down, c.Program = 1, "allegro" },
+		"4 payees per account": func(c *Config) { c.Payees = 4 },
 		"a multiple of":        func(c *Config) { c.Accounts = 6 },
 		"must be at least 2":   func(c *Config) { c.Clients, c.Accounts = 1, 1 },
 		"must not be negative": func(c *Config) { c.RoundTrip = -1 },

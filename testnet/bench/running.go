@@ -26,7 +26,7 @@ func MeasureRunning(ctx context.Context, w Wallet, order client.Order, load Load
 	if load.Most < 1 {
 		return nil, errors.New("bench: a running network requires a limit on the number of payments")
 	}
-	n := &Network{cfg: cfg, payers: []*payer{{wallet: w, order: order}}}
+	n := &Network{cfg: cfg, payers: []*payer{{wallet: w, order: order, payee: &payer{address: order.To}}}}
 	result, err := n.Run(ctx, load)
 	if err != nil {
 		return nil, err

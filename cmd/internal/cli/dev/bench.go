@@ -31,6 +31,7 @@ func BenchCommand() *cli.Command {
 			&cli.IntFlag{Name: "aggregators", Usage: "`N` aggregators, which verify and archive every payment"},
 			&cli.IntFlag{Name: "clients", Value: defaults.Clients, Usage: "`N` client peers"},
 			&cli.IntFlag{Name: "accounts", Usage: "`N` accounts that pay each other, spread evenly over the clients", Value: defaults.Accounts},
+			&cli.IntFlag{Name: "payees", DefaultText: "1", Usage: "make each account pay `N` accounts of different clients in turn"},
 			&cli.StringFlag{Name: "rate", Value: rateMax, Usage: "start `R` payments per second regardless of progress, or max for as many as --in-flight allows"},
 			&cli.IntFlag{Name: "in-flight", Value: 1, Usage: "with --rate max: keep `N` payments per account in flight"},
 			&cli.IntFlag{Name: "chain-depth", Usage: "follow each payment with a chain of `N`, each spending the previous one as soon as it is certified"},
@@ -137,7 +138,7 @@ func runBench(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 // benchConfig builds the network's configuration and the load from the flags.
 func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 	cfg := bench.DefaultConfig()
-	cfg.Validators, cfg.Clients, cfg.Accounts = cmd.Int("validators"), cmd.Int("clients"), cmd.Int("accounts")
+	cfg.Validators, cfg.Clients, cfg.Accounts, cfg.Payees = cmd.Int("validators"), cmd.Int("clients"), cmd.Int("accounts"), cmd.Int("payees")
 	cfg.RoundTrip, cfg.Tell, cfg.Dir, cfg.Version = cmd.Duration("rtt"), cmd.Bool("tell"), cmd.String("dir"), cli.BuildVersion()
 	cfg.Vault, cfg.Signers, cfg.Down, cfg.Aggregators = cmd.Bool("vault"), cmd.Bool("signers"), cmd.Int("down"), cmd.Int("aggregators")
 	load := bench.Load{InFlight: cmd.Int("in-flight"), Depth: cmd.Int("chain-depth"), For: cmd.Duration("for")}
@@ -151,7 +152,7 @@ func benchConfig(cmd *cli.Command) (bench.Config, bench.Load, error) {
 		}
 		load.Rate = perSecond
 	}
-	for _, flag := range []string{"down", "aggregators"} {
+	for _, flag := range []string{"down", "aggregators", "payees"} {
 		if cmd.Int(flag) != 0 && slices.ContainsFunc([]string{"to", "floor", "table", "fastpay"}, cmd.IsSet) {
 			return cfg, load, cli.Usagef("--%s cannot be combined with --to, --floor, --table or --fastpay", flag)
 		}

@@ -63,6 +63,9 @@ func printBenchLoad(out io.Writer, n *bench.NetworkDocument) {
 	if b := n.Block; b != nil {
 		fmt.Fprintf(out, "a block settles about %d payments to new payees or %d to known ones, however fast they are certified\n", b.NewPayees, b.KnownPayees)
 	}
+	if n.Payees > 1 {
+		fmt.Fprintf(out, "each account pays %d others in turn\n", n.Payees)
+	}
 	if n.ChainDepth > 0 {
 		fmt.Fprintf(out, "%s chained to each, every one spending the previous one\n", format.Plural(n.ChainDepth, "payment"))
 	}
