@@ -486,7 +486,7 @@ func TestPaymentAboveAGapIsResent(t *testing.T) {
 	}
 }
 
-// A payee reads new payers' lanes in small groups. It must not leave the later groups until the next block.
+// A payee must not leave the lanes that arrive during a read until the next block.
 func TestManyNewPayersAreAcceptedBeforeTheBlock(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {

@@ -17,35 +17,25 @@ import (
 // maxQuestions limits the lanes in one read.
 const maxQuestions = 256
 
-// Between blocks, at most urgentLanes are read for each urgentInterval. Lanes with certified payments come first.
-const (
-	urgentLanes    = 16
-	urgentInterval = 50 * time.Millisecond
-)
-
-// pace limits the reads between blocks. A slow node gets fewer and larger reads, so that its delay does not also lower the
-// number of payers that a payee can accept per second.
-type pace struct {
-	lanes int       // the limit for the next read
-	next  time.Time // its earliest start
-}
-
 // runQuestions reads the lanes that the Board asks about, after each block and each call of [Replica.AskNode], until
 // ctx ends. If the chain node is slow, pending questions are answered at the newest finalized block. Errors are logged,
 // and the next block retries.
 func (r *Replica) runQuestions(ctx context.Context) error {
-	urgent := &pace{lanes: urgentLanes}
+	pace := newQuestionPace()
 	for {
-		var paced *pace
+		answer := r.answerUrgent
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-r.newBlock:
+			pace, answer = newQuestionPace(), r.answerAll
 		case <-r.urgent:
-			paced = urgent
+			clear(pace.asked)
+		case <-pace.due:
 		}
-		if err := r.answerQuestions(ctx, paced); err != nil && ctx.Err() == nil {
+		if err := answer(ctx, pace); err != nil && ctx.Err() == nil {
 			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
+			pace.backOff()
 		}
 	}
 }
@@ -53,47 +43,43 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 // AskNode starts reading the Board's most urgent lanes now instead of at the next block. It does not block.
 func (r *Replica) AskNode() { r.urgent.Notify() }
 
-// answerQuestions answers the Board's questions at the newest finalized block, until a newer block arrives. After an
-// error from the chain node it still stores the answers that it has. paced is nil for the reads after a block.
-func (r *Replica) answerQuestions(ctx context.Context, paced *pace) error {
-	asked := make(map[fastpay.Lane]bool)
+// answerAll answers all of the Board's questions, until a newer block arrives.
+func (r *Replica) answerAll(ctx context.Context, pace *questionPace) error {
 	for {
-		limit := maxQuestions
-		if paced != nil {
-			// A new block would interrupt this read, and its own read covers the same lanes.
-			if err := wake.Sleep(ctx, time.Until(paced.next)); err != nil || r.hasNewBlock() {
-				return err
-			}
-			limit = paced.lanes
-			paced.next = time.Now().Add(urgentInterval) // also if there are no questions, because listing them is costly
-		}
-		began := time.Now()
-		var at fastpay.Block
-		var questions []fastpay.LaneQuestion
-		r.Read(func(b *fastpay.Board) { at, questions = b.Finalized(), b.Questions(limit) })
-		// Between blocks, only lanes with promised or certified payments justify a further read.
-		more := len(questions) == limit && (paced == nil || questions[limit-1].Urgent)
-		questions = slices.DeleteFunc(questions, func(q fastpay.LaneQuestion) bool { return asked[q.Lane] })
-		if len(questions) == 0 {
-			return nil
-		}
-		for _, q := range questions {
-			asked[q.Lane] = true
-		}
-		var errs []error
-		for some := range slices.Chunk(questions, r.chain.batchSize) {
-			errs = append(errs, r.answer(ctx, at, some))
-			if r.hasNewBlock() {
-				break
-			}
-		}
-		if paced != nil {
-			paced.lanes = min(max(int(urgentLanes*time.Since(began)/urgentInterval), urgentLanes), maxQuestions)
-		}
-		if err := errors.Join(errs...); err != nil || !more || r.hasNewBlock() {
+		at, open := r.questions()
+		questions := pace.takeAll(open)
+		if err := r.answerEach(ctx, at, questions); err != nil || len(questions) == 0 || len(open) < maxQuestions || r.hasNewBlock() {
 			return err
 		}
 	}
+}
+
+// answerUrgent answers the questions that are due between two blocks.
+func (r *Replica) answerUrgent(ctx context.Context, pace *questionPace) error {
+	// A new block would interrupt this read, and its own read covers the same lanes.
+	if err := wake.Sleep(ctx, time.Until(pace.resume)); err != nil || r.hasNewBlock() {
+		return err
+	}
+	at, open := r.questions()
+	return r.answerEach(ctx, at, pace.take(open))
+}
+
+// questions returns the Board's first questions, and the block at which to answer them.
+func (r *Replica) questions() (at fastpay.Block, open []fastpay.LaneQuestion) {
+	r.Read(func(b *fastpay.Board) { at, open = b.Finalized(), b.Questions(maxQuestions) })
+	return at, open
+}
+
+// answerEach answers questions until a newer block arrives. After an error from the chain node it still stores the answers
+// that it has.
+func (r *Replica) answerEach(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) error {
+	var errs []error
+	for some := range slices.Chunk(questions, r.chain.batchSize) {
+		if errs = append(errs, r.answer(ctx, at, some)); r.hasNewBlock() {
+			break
+		}
+	}
+	return errors.Join(errs...)
 }
 
 func (r *Replica) hasNewBlock() bool { return len(r.newBlock) > 0 }

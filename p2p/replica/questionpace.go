@@ -1,0 +1,79 @@
+package replica
+
+import (
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+)
+
+// Between blocks, at most pacedLanes of the paced questions are read for each paceInterval.
+const (
+	pacedLanes   = 16
+	paceInterval = 50 * time.Millisecond
+)
+
+// questionPace selects the questions to read between two blocks. A new urgent question is read at once: it takes a funded
+// payment to raise one, and the read would follow the next block anyway. All others are paced, because anybody can create
+// lanes without votes, and a question can remain open after its read.
+type questionPace struct {
+	asked  map[fastpay.Lane]bool         // read since the last block or call of [Replica.AskNode]
+	seen   map[fastpay.LaneQuestion]bool // the urgent questions that were read since the last block
+	next   time.Time                     // the earliest read of paced questions
+	resume time.Time                     // the earliest read of any question
+	due    <-chan time.Time              // fires when postponed questions can be read; nil if there are none
+}
+
+func newQuestionPace() *questionPace {
+	return &questionPace{asked: make(map[fastpay.Lane]bool), seen: make(map[fastpay.LaneQuestion]bool)}
+}
+
+// takeAll returns the open questions that have not been read yet, without pacing.
+func (p *questionPace) takeAll(open []fastpay.LaneQuestion) (taken []fastpay.LaneQuestion) {
+	for _, q := range open {
+		if !p.asked[q.Lane] {
+			p.record(q)
+			taken = append(taken, q)
+		}
+	}
+	return taken
+}
+
+// take returns the open questions to read now, and schedules the next read if one is necessary.
+func (p *questionPace) take(open []fastpay.LaneQuestion) (taken []fastpay.LaneQuestion) {
+	now, paced := time.Now(), 0
+	early, postponed := now.Before(p.next), false
+	for _, q := range open {
+		switch {
+		case q.Urgent && !p.seen[q]:
+		case p.asked[q.Lane]:
+			continue
+		case early || paced == pacedLanes:
+			postponed = postponed || early || q.Urgent // other lanes get one read for each call of AskNode
+			continue
+		default:
+			paced, p.next = paced+1, now.Add(paceInterval)
+		}
+		p.record(q)
+		taken = append(taken, q)
+	}
+	if p.due = nil; postponed {
+		p.due = time.After(p.next.Sub(now))
+	}
+	switch {
+	case len(open) < maxQuestions:
+	case len(taken) > paced && open[len(open)-1].Urgent:
+		p.due = time.After(0) // more new questions may follow
+	default:
+		p.resume = now.Add(paceInterval) // listing that many questions is costly
+	}
+	return taken
+}
+
+func (p *questionPace) record(q fastpay.LaneQuestion) {
+	if p.asked[q.Lane] = true; q.Urgent {
+		p.seen[q] = true
+	}
+}
+
+// backOff delays the next read after an error.
+func (p *questionPace) backOff() { p.resume = time.Now().Add(paceInterval) }
