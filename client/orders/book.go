@@ -132,7 +132,7 @@ type Book struct {
 	block        common.Hash // hash of the latest block
 	questions    uint64      // [fastpay.Board.QuestionsRaised] when the node was last queried
 	stale        bool        // the Board has changed since the payments that wait for a limit were checked
-	rechecked    time.Time
+	recheck      recheck
 	outOfOrder   map[fastpay.ID]deferral // payments that may have arrived before their predecessors
 	spareStates  []paymentState          // empty; memory for the next scan
 	awaitingText []fastpay.ID            // payments that are briefly deferred until their note text arrives

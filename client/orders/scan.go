@@ -32,9 +32,6 @@ type paymentState struct {
 	executed uint64
 }
 
-// recheckInterval is the minimum time between checks of the payments that wait for a limit.
-const recheckInterval = 50 * time.Millisecond
-
 // maxSpareStates bounds the memory that one scan leaves for the next.
 const maxSpareStates = 1_024
 
@@ -81,10 +78,11 @@ func (b *Book) scan() (result scanResult) {
 		}
 		ids = append(ids, b.awaitingText...)
 		if b.stale {
-			result.wait = recheckInterval - now.Sub(b.rechecked)
+			result.wait = b.recheck.wait(now, len(b.waiting))
 			if result.wait <= 0 {
 				ids, unshared = b.appendLimited(ids)
-				result.wait, b.stale, b.rechecked = 0, false, now
+				result.wait, b.stale = 0, false
+				defer func() { b.recheck = recheck{now, b.cfg.Now().Sub(now)} }()
 			}
 		}
 		candidates, selected, evicted := b.candidates(board, ids)
