@@ -6,12 +6,18 @@ import "github.com/ethereum/go-ethereum/common"
 type Lack struct {
 	// Lanes maps the id of each lane with missing payments to the first slot to fetch.
 	Lanes map[common.Hash]uint64
-	// Single maps each of those lanes that lacks only one payment to that payment's id. One request can fetch many ids,
-	// but only one lane.
-	Single map[common.Hash]ID
-	IDs    []ID // payments that are missing, or whose QC is
+	// Gaps describes those of the lanes whose highest missing payment has a known id. One request can fetch many ids, but
+	// only one lane.
+	Gaps map[common.Hash]Gap
+	IDs  []ID // payments that are missing, or whose QC is
 	// Unread is set if a lane's nonce or balance must first be read from the chain node.
 	Unread bool
+}
+
+// Gap is a range of slots in which a lane lacks payments.
+type Gap struct {
+	Last  ID // the payment of the highest slot, which names its predecessor
+	Slots uint64
 }
 
 // None reports whether nothing is missing.
@@ -19,16 +25,16 @@ func (l Lack) None() bool { return !l.Unread && len(l.Lanes)+len(l.IDs) == 0 }
 
 // addBelow adds a payment's predecessors, starting at a slot.
 func (l *Lack) addBelow(rec *record, from uint64) {
-	lane := rec.lane.id
-	if _, listed := l.Lanes[lane]; !listed && from+1 == rec.tx.env.Seq && !opensGeneration(rec.tx) {
-		if l.Single == nil {
-			l.Single = make(map[common.Hash]ID)
-		}
-		l.Single[lane] = rec.tx.env.Prev
-	} else {
-		delete(l.Single, lane)
+	lane := rec.lane
+	l.Lanes[lane.id] = from
+	for below := lane.predecessor(rec); below != nil && below.tx.env.Seq > from; below = lane.predecessor(rec) {
+		rec = below
 	}
-	l.Lanes[lane] = from
+	if env := &rec.tx.env; env.Seq > from && !opensGeneration(rec.tx) {
+		l.Gaps[lane.id] = Gap{env.Prev, env.Seq - from}
+	} else {
+		delete(l.Gaps, lane.id)
+	}
 }
 
 // maxLack bounds the payments that Lack visits.
@@ -41,6 +47,7 @@ func (b *Board) Lack(id ID) Lack {
 	if b.reuseWalk(id, maxLack) != nil && !b.lacksDebit(b.records[id].lane) {
 		return lack
 	}
+	lack.Gaps = make(map[common.Hash]Gap)
 	todo, seen := []ID{id}, make(map[ID]bool)
 	unread := false
 	if c := b.payeeClosure(id, maxLack); c.cover != nil {

@@ -5,11 +5,14 @@ package testnet_test
 import (
 	"context"
 	"crypto/ecdsa"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/acceptance"
+	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -50,19 +53,12 @@ func serveCustomers(t *testing.T, ctx context.Context, lane netfile.Lane) {
 	})
 	defer v.close(t)
 	wallet, shop := v.Peer("alice"), v.Peer("bob")
-	payTo := func(to *testnet.Peer, customer *ecdsa.PrivateKey) fastpay.ID {
-		id, err := wallet.Client.Pay(ctx, client.Order{
-			From: crypto.PubkeyToAddress(customer.PublicKey), To: to.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(1),
-		})
-		require.NoError(t, err)
-		return id
-	}
 
 	// Each block advances the earlier groups by one stage. The fourth group has no history.
 	for group := range 3 {
 		var ids []fastpay.ID
 		for i := group; i < len(customers); i += 4 {
-			ids = append(ids, payTo(v.Peer("carol"), customers[i]))
+			ids = append(ids, payAs(t, ctx, wallet, customers[i], v.Peer("carol")))
 		}
 		for _, id := range ids {
 			requireStage(t, ctx, wallet, id, fastpay.StageCertified)
@@ -77,7 +73,7 @@ func serveCustomers(t *testing.T, ctx context.Context, lane netfile.Lane) {
 
 	began := time.Now()
 	for _, customer := range customers {
-		payTo(shop, customer)
+		payAs(t, ctx, wallet, customer, shop)
 	}
 	require.Eventually(t, func() bool {
 		return metric(t, shop, "allegro_orders_total", nil) == float64(len(customers))
@@ -93,4 +89,68 @@ func serveCustomers(t *testing.T, ctx context.Context, lane netfile.Lane) {
 	})
 	require.NoError(t, err)
 	requireStage(t, soon, shop, id, fastpay.StageCertified)
+}
+
+// payAs pays one unit from one of a wallet's accounts.
+func payAs(t *testing.T, ctx context.Context, wallet *testnet.Peer, account *ecdsa.PrivateKey, to *testnet.Peer) fastpay.ID {
+	id, err := wallet.Client.Pay(ctx, client.Order{
+		From: crypto.PubkeyToAddress(account.PublicKey), To: to.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(1),
+	})
+	require.NoError(t, err)
+	return id
+}
+
+// deliveryTimes maps each payment to the time of its first message.
+type deliveryTimes struct{ sync.Map }
+
+func (d *deliveryTimes) Deliver(_ context.Context, id fastpay.ID, _ orders.Message) error {
+	d.LoadOrStore(id, time.Now())
+	return nil
+}
+
+// After the QC, a shop waits for no timer. A new customer takes a request to the shop's node, and one with other pending
+// payments also a round trip to a validator.
+func TestShopIsNotifiedWithoutPauses(t *testing.T) {
+	t.Parallel()
+	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
+		t.Run(string(lane), func(t *testing.T) {
+			t.Parallel()
+			inBubble(t, func(t *testing.T, ctx context.Context) { timeCustomers(t, ctx, lane) })
+		})
+	}
+}
+
+func timeCustomers(t *testing.T, ctx context.Context, lane netfile.Lane) {
+	const group, roundTrip = 15, 40 * time.Millisecond // the seed determines the round trip
+	var customers []*ecdsa.PrivateKey
+	var delivered deliveryTimes
+	v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
+		cfg.Manual, cfg.MoreAccounts, cfg.Aggregators, cfg.Lane = true, 3*group, 0, lane
+		customers = cfg.MoreKeys("alice")
+		cfg.EditClient = func(_ string, c *client.Config) {
+			c.Policy, c.Deliverer = acceptance.Policy{{At: fastpay.StageCertified}}, &delivered
+		}
+	})
+	defer v.close(t)
+	wallet := v.Peer("alice")
+	for pending, need := range []time.Duration{0, roundTrip, roundTrip} {
+		customers := customers[pending*group:][:group]
+		for _, customer := range slices.Repeat(customers, pending) {
+			requireStage(t, ctx, wallet, payAs(t, ctx, wallet, customer, v.Peer("carol")), fastpay.StageCertified)
+		}
+		certified := make(map[fastpay.ID]time.Time)
+		for _, customer := range customers {
+			id := payAs(t, ctx, wallet, customer, v.Peer("bob"))
+			requireStage(t, ctx, wallet, id, fastpay.StageCertified)
+			certified[id] = time.Now()
+		}
+		var delays []time.Duration
+		for id, since := range certified {
+			var at any
+			require.Eventually(t, func() (ok bool) { at, ok = delivered.Load(id); return ok }, time.Second, 10*time.Millisecond)
+			delays = append(delays, at.(time.Time).Sub(since))
+		}
+		slices.Sort(delays)
+		require.Less(t, delays[group/2], need+5*time.Millisecond, "with %d pending payments: %v", pending, delays)
+	}
 }

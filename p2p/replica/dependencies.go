@@ -2,16 +2,12 @@ package replica
 
 import (
 	"context"
-	"errors"
-	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/internal/wake"
-	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
-	"golang.org/x/time/rate"
 )
 
 const (
@@ -20,14 +16,10 @@ const (
 	maxIncomplete = 1_024
 	// maxBatch limits the payments whose dependencies are fetched together.
 	maxBatch = 256
-	// maxBatchLanes limits the lanes that are fetched for them, because each takes a request of its own.
-	maxBatchLanes = maxParallel
-	// completionRounds limits the fetches for one payment. Each response can reveal more missing dependencies.
-	completionRounds = 8
-	// completionRate limits the batches plus their lanes per second, to the rate of requests that a validator accepts.
-	completionRate, completionBurst = 50, 200
-	// completionPause gives the chain node time to report which slots are used.
-	completionPause = 20 * time.Millisecond
+	// maxBatches limits the batches in progress. With several, a payment does not wait for the round trips of earlier ones.
+	maxBatches = 4
+	// retryUnavailable is the time after which a dependency that no validator had is requested again.
+	retryUnavailable = time.Second
 )
 
 // Complete schedules a fetch of a payment's missing dependencies from the validators. It returns immediately; the Board
@@ -36,145 +28,82 @@ func (r *Replica) Complete(id fastpay.ID) {
 	select {
 	case r.incomplete <- id:
 	default: // the caller retries
+		r.metrics.uncompleted.Inc()
 	}
 }
 
-// completion is an attempt to fetch a payment's dependencies.
-type completion struct {
-	id    fastpay.ID
-	began time.Time
-	// lack is the missing evidence. After the attempt it is the evidence that no validator had.
-	lack   fastpay.Lack
-	rounds int  // pauses for the chain node, and changes of lack
-	waits  bool // for the next batch, because it is new, needs the chain node, or did not fit
-}
-
-// runCompletions processes the calls of Complete until ctx ends. Payments that arrive during a fetch share the next one.
+// runCompletions processes the calls of Complete until ctx ends. Payments that arrive while no batch can start share the next
+// one.
 func (r *Replica) runCompletions(ctx context.Context, network Network) error {
-	limit := rate.NewLimiter(completionRate, completionBurst)
-	last := make(map[fastpay.ID]*completion)
-	var batch []*completion
+	fetcher := newDependencyFetcher(r, network)
+	batches, finished := make(chan []*completion), make(chan []*completion)
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	for range maxBatches {
+		workers.Go(func() { fetcher.run(ctx, batches, finished) })
+	}
+	q := completionQueue{replica: r, active: make(map[fastpay.ID]bool), ended: make(map[fastpay.ID]*completion)}
 	for {
-		for len(batch) == 0 || len(batch) < maxBatch && len(r.incomplete) > 0 {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case id := <-r.incomplete:
-				switch c := last[id]; {
-				case !r.due(c):
-				case c != nil && c.waits:
-					c.rounds = 0 // it is still in the batch
-				default:
-					if len(last) >= maxIncomplete {
-						clear(last)
-					}
-					last[id] = &completion{id: id, began: r.cfg.Now(), waits: true}
-					batch = append(batch, last[id])
-				}
+		start, batch := batches, slices.Clip(q.waiting[:min(len(q.waiting), maxBatch)])
+		if len(batch) == 0 {
+			start = nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case id := <-r.incomplete:
+			q.add(id)
+			for range len(r.incomplete) {
+				q.add(<-r.incomplete)
 			}
-		}
-		var lanes int
-		var err error
-		if batch, lanes, err = r.fetchBatch(ctx, network, batch); err != nil && ctx.Err() == nil {
-			logger.Debugw("fetching payments' dependencies", "error", err)
-		}
-		if err := limit.WaitN(ctx, 1+lanes); err != nil {
-			return err
+		case start <- batch:
+			q.waiting = q.waiting[len(batch):]
+		case batch := <-finished:
+			q.finish(batch)
 		}
 	}
 }
 
-// due reports whether a payment needs another attempt after the given one, which may be nil. An unavailable dependency is
-// requested again only after a second, or together with a new one.
-func (r *Replica) due(last *completion) bool {
-	if last == nil || !last.waits && r.cfg.Now().Sub(last.began) >= time.Second {
-		return true
-	}
-	lack := r.lackOf(last.id)
-	return !lack.Unread && (last.waits || !covers(last.lack, lack))
+// completionQueue allows one attempt at a time for each payment. The goroutine of runCompletions owns it.
+type completionQueue struct {
+	replica *Replica
+	waiting []*completion
+	active  map[fastpay.ID]bool        // the waiting and running attempts; true if Complete was called again
+	ended   map[fastpay.ID]*completion // the last attempts of recent payments
 }
 
-// lackOf returns a payment's missing dependencies, by id where possible. It lists no more lanes than fit into a batch,
-// because the payment would otherwise wait for room forever.
-func (r *Replica) lackOf(id fastpay.ID) (lack fastpay.Lack) {
-	r.Read(func(b *fastpay.Board) { lack = b.Lack(id) })
-	for _, lane := range slices.SortedFunc(maps.Keys(lack.Single), common.Hash.Cmp) {
-		lack.IDs = append(lack.IDs, lack.Single[lane])
-		delete(lack.Lanes, lane)
+// add starts an attempt if a payment needs one. An unavailable dependency is requested again only after retryUnavailable, or
+// together with a new one.
+func (q *completionQueue) add(id fastpay.ID) {
+	if _, active := q.active[id]; active {
+		q.active[id] = true
+		return
 	}
-	if len(lack.Lanes) > maxBatchLanes {
-		for _, lane := range slices.SortedFunc(maps.Keys(lack.Lanes), common.Hash.Cmp)[maxBatchLanes:] {
-			delete(lack.Lanes, lane)
-		}
+	if len(q.waiting) >= maxIncomplete {
+		q.replica.metrics.uncompleted.Inc()
+		return
 	}
-	return lack
+	lack, now := q.replica.lackOf(id), q.replica.cfg.Now()
+	if last := q.ended[id]; lack.None() || last != nil && now.Sub(last.began) < retryUnavailable && (lack.Unread || last.tried(lack)) {
+		return
+	}
+	q.active[id] = false
+	q.waiting = append(q.waiting, &completion{id: id, began: now})
 }
 
-// fetchBatch fetches the dependencies of payments until their rounds run out, or no validator has the rest. It returns the
-// number of lanes that it requested, and after a pause the payments that have to wait for another call.
-func (r *Replica) fetchBatch(ctx context.Context, network Network, batch []*completion) (waiting []*completion, lanes int, err error) {
-	requested := make(map[common.Hash]bool)
-	err = r.FetchLacking(ctx, network, func() fastpay.Lack {
-		request := fastpay.Lack{Lanes: make(map[common.Hash]uint64)}
-		batch = slices.DeleteFunc(batch, func(c *completion) bool { return !c.update(r.lackOf(c.id)) })
-		for _, c := range batch {
-			// Until the lanes are read, the list may include payments that the chain executed long ago.
-			c.waits = c.lack.Unread || !addToRequest(&request, c.lack, requested)
-		}
-		return request
-	})
+// finish ends attempts, and handles the calls of Complete that arrived during them.
+func (q *completionQueue) finish(batch []*completion) {
+	if len(q.ended) >= maxIncomplete {
+		clear(q.ended)
+	}
 	for _, c := range batch {
-		if c.lack.Unread {
-			c.rounds++
-			r.AskNode()
-		}
-		if c.waits {
-			waiting = append(waiting, c)
-		}
-	}
-	if len(waiting) > 0 {
-		err = errors.Join(err, wake.Sleep(ctx, completionPause))
-	}
-	return waiting, len(requested), err
-}
-
-// update stores the missing evidence, and reports whether the attempt continues.
-func (c *completion) update(lack fastpay.Lack) bool {
-	changed := c.lack.Unread || !slices.Equal(lack.IDs, c.lack.IDs) || !maps.Equal(lack.Lanes, c.lack.Lanes)
-	if changed && !lack.Unread {
-		c.rounds++
-	}
-	if lack.None() || c.rounds > completionRounds {
-		c.lack, c.waits = fastpay.Lack{}, false
-		return false
-	}
-	c.lack = lack
-	return true
-}
-
-// addToRequest adds missing evidence to a request if that has room, and reports whether it did. requested collects the
-// lanes of all requests of the batch.
-func addToRequest(request *fastpay.Lack, lack fastpay.Lack, requested map[common.Hash]bool) bool {
-	if len(request.IDs) >= p2p.MaxSyncItems {
-		return false
-	}
-	all := true
-	for lane, from := range lack.Lanes {
-		if !requested[lane] && len(requested) == maxBatchLanes {
-			all = false
-			continue
-		}
-		requested[lane] = true
-		if first, listed := request.Lanes[lane]; !listed || from < first {
-			request.Lanes[lane] = from
+		again := q.active[c.id]
+		delete(q.active, c.id)
+		q.ended[c.id] = c
+		if again {
+			q.add(c.id)
 		}
 	}
-	for _, id := range lack.IDs {
-		if !slices.Contains(request.IDs, id) {
-			request.IDs = append(request.IDs, id)
-		}
-	}
-	return all
 }
 
 // maxCredits is the number of payments that [Replica.CompleteCredits] completes.
@@ -192,11 +121,5 @@ func (r *Replica) CompleteCredits(ctx context.Context, network Network, account 
 			}
 		}
 	})
-	var errs []error
-	for len(batch) > 0 && ctx.Err() == nil {
-		var err error
-		batch, _, err = r.fetchBatch(ctx, network, batch)
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
+	return newDependencyFetcher(r, network).fetch(ctx, batch)
 }

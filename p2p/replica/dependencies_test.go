@@ -37,7 +37,7 @@ func (n slowNode) NonceAt(context.Context, uint64, common.Hash, common.Address, 
 
 func newCompleting(t *testing.T, node slowNode) (p *completing, stop func()) {
 	w := newWorld(t)
-	p = &completing{world: w, net: newFakeNet(), validator: w.replica(nil), Replica: w.replica(func(c *replica.Config) { c.Chain = node })}
+	p = &completing{world: w, net: newFakeNet(), validator: w.replica(nil), Replica: w.replica(func(c *replica.Config) { c.Chain, c.Jitter = node, func() float64 { return 0.5 } })}
 	p.net.join("validator", w.key(0), serve(p.validator))
 	block := fastpay.Block{Hash: common.Hash{1}, Time: 1_000}
 	p.Advance(fastpay.ChainView{Latest: block, Finalized: block}, time.Now())
@@ -62,12 +62,19 @@ func (p *completing) receive(t *testing.T, predecessors int, parents ...fastpay.
 	return tx.ID()
 }
 
+// start passes payments to Complete under the Board's lock, as an order book does.
+func (p *completing) start(ids []fastpay.ID) {
+	p.Read(func(*fastpay.Board) {
+		for _, id := range ids {
+			p.Complete(id)
+		}
+	})
+}
+
 // complete passes payments to Complete, and returns the requests of the next half second by kind.
 func (p *completing) complete(ids ...fastpay.ID) map[p2p.SyncKind]int {
 	before := len(p.net.requests(""))
-	for _, id := range ids {
-		p.Complete(id)
-	}
+	p.start(ids)
 	time.Sleep(490 * time.Millisecond) // in virtual time
 	requests := make(map[p2p.SyncKind]int)
 	for _, req := range p.net.requests("")[before:] {
@@ -86,6 +93,24 @@ func (p *completing) requireComplete(t *testing.T, ids []fastpay.ID) {
 	})
 }
 
+// read has the lanes of payments read from the chain node.
+func (p *completing) read(t *testing.T, ids ...fastpay.ID) {
+	p.AskNode()
+	require.NoError(t, p.Wait(t.Context(), func(b *fastpay.Board) bool { return !slices.ContainsFunc(ids, b.Unread) }))
+}
+
+// await passes payments to Complete together, and returns the virtual time until they lack nothing.
+func (p *completing) await(t *testing.T, ids ...fastpay.ID) time.Duration {
+	began := time.Now()
+	p.start(ids)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	require.NoError(t, p.Wait(ctx, func(b *fastpay.Board) bool {
+		return !slices.ContainsFunc(ids, func(id fastpay.ID) bool { return !b.Lack(id).None() })
+	}))
+	return time.Since(began)
+}
+
 // Single predecessors are fetched together by id. Longer gaps take a request each, and more of them than fit into a batch
 // are completed without a further call. A dependency that nobody has does not hold up the others.
 func TestPaymentsAreCompletedTogether(t *testing.T) {
@@ -96,12 +121,89 @@ func TestPaymentsAreCompletedTogether(t *testing.T) {
 		for i := range 100 {
 			ids = append(ids, p.receive(t, []int{3, 1, 1, 1, 1}[i%5]))
 		}
-		p.AskNode()
-		require.NoError(t, p.Wait(t.Context(), func(b *fastpay.Board) bool { return !slices.ContainsFunc(ids, b.Unread) }))
+		p.read(t, ids...)
 		requests := p.complete(ids...)
 		p.requireComplete(t, ids[1:])
 		require.Equal(t, 20, requests[p2p.SyncLane])
 		require.Less(t, requests[p2p.SyncIDs], 10)
+	})
+}
+
+// Many gaps share one request per slot. A longer one among them still gets a request for its lane.
+func TestManyGapsAreFetchedByID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t, slowNode{})
+		defer stop()
+		ids := []fastpay.ID{p.receive(t, 50)}
+		for i := range 40 {
+			ids = append(ids, p.receive(t, 11+i%2))
+		}
+		p.read(t, ids...)
+		requests := p.complete(ids...)
+		p.requireComplete(t, ids)
+		require.Equal(t, map[p2p.SyncKind]int{p2p.SyncIDs: 12, p2p.SyncLane: 1}, requests)
+	})
+}
+
+// 200 customers a second have each made two other payments.
+func TestCompletionKeepsUpWithinTheValidatorsRateLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t, slowNode{})
+		defer stop()
+		var ids []fastpay.ID
+		for range 250 {
+			ids = append(ids, p.receive(t, 2))
+		}
+		p.read(t, ids...)
+		for _, id := range ids {
+			p.Complete(id)
+			time.Sleep(5 * time.Millisecond) // in virtual time
+		}
+		require.Less(t, p.await(t, ids...), 500*time.Millisecond)
+		require.Less(t, len(p.net.requests("")), 120, "a validator accepts 100 at once, and 50 a second")
+	})
+}
+
+func TestCompletionWaitsOnlyForRoundTrips(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const node = time.Millisecond
+		p, stop := newCompleting(t, slowNode{delay: node})
+		defer stop()
+		for gap := 1; gap < 5; gap++ {
+			p.Complete(p.receive(t, 1))
+			time.Sleep(2 * node) // in virtual time, until its fetch is in progress
+			require.Equal(t, node+roundTrip, p.await(t, p.receive(t, gap)))
+			synctest.Wait()
+		}
+	})
+}
+
+func TestSilentValidatorDelaysOnlyOneCompletion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t, slowNode{})
+		defer stop()
+		p.net.join("silent", p.world.key(1), silent)
+		for range 2 {
+			require.Greater(t, p.await(t, p.receive(t, 1)), 300*time.Millisecond)
+			require.Equal(t, roundTrip, p.await(t, p.receive(t, 1)))
+			time.Sleep(10 * time.Second) // in virtual time, until it gets another chance
+		}
+	})
+}
+
+func TestNewPayersAreReadAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t, slowNode{})
+		defer stop()
+		began := time.Now()
+		for _, payers := range []int{1, 1, 300} {
+			var ids []fastpay.ID
+			for range payers {
+				ids = append(ids, p.receive(t, 0))
+			}
+			p.read(t, ids...)
+		}
+		require.Zero(t, time.Since(began))
 	})
 }
 

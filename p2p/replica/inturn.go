@@ -63,13 +63,14 @@ func (r *Replica) fetchInTurn(ctx context.Context, network Network, peers []p2p.
 			peers = append(peers, last.peer)
 		}
 		var hedge <-chan time.Time
+		t := &turn{asked: missing}
 		if len(peers) > 0 {
-			t := &turn{peer: peers[0], asked: missing}
+			t.peer, peers = r.slow.next(peers)
 			requests.Go(func() {
 				t.err = r.fetchLack(ctx, network, t.peer, kind, t.asked)
 				answers <- t
 			})
-			peers, open, hedge = peers[1:], open+1, time.After(hedgeDelay)
+			open, hedge = open+1, time.After(hedgeDelay)
 		}
 		if open == 0 {
 			return false, errors.Join(errs...)
@@ -78,6 +79,7 @@ func (r *Replica) fetchInTurn(ctx context.Context, network Network, peers []p2p.
 		case last = <-answers:
 			open, errs = open-1, append(errs, last.err)
 		case <-hedge:
+			r.slow.add(t.peer.ID)
 			last = nil
 		}
 	}
@@ -86,9 +88,11 @@ func (r *Replica) fetchInTurn(ctx context.Context, network Network, peers []p2p.
 func (r *Replica) fetchLack(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, lack fastpay.Lack) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	err := r.fetchIDs(ctx, network, peer, kind, lack.IDs) // first, because a long lane may use up the time
 	lanes := slices.Collect(maps.Keys(lack.Lanes))
-	return errors.Join(err, errors.Join(parallel(len(lanes), func(i int) error {
-		return r.fetchLane(ctx, network, peer, lanes[i], lack.Lanes[lanes[i]])
-	})...))
+	return errors.Join(parallel(1+len(lanes), func(i int) error {
+		if i == 0 { // first, because long lanes may use up the time
+			return r.fetchIDs(ctx, network, peer, kind, lack.IDs)
+		}
+		return r.fetchLane(ctx, network, peer, lanes[i-1], lack.Lanes[lanes[i-1]])
+	})...)
 }

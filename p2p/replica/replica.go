@@ -115,6 +115,7 @@ type Replica struct {
 	urgent       wake.Signal // AskNode was called
 	unsaved      wake.Signal // the Board has changes that are in no page
 	cursors      cursors
+	slow         slowPeers
 	incomplete   chan fastpay.ID // payments with missing dependencies
 	audits       chan audit
 }
@@ -138,6 +139,7 @@ func New(cfg Config) (*Replica, error) {
 		newBlock:     wake.NewSignal(),
 		urgent:       wake.NewSignal(),
 		unsaved:      wake.NewSignal(),
+		slow:         newSlowPeers(),
 		incomplete:   make(chan fastpay.ID, maxIncomplete),
 		audits:       make(chan audit, maxAudits),
 	}

@@ -198,6 +198,9 @@ type fakeNet struct {
 	asked   []asked
 }
 
+// roundTrip is the duration of a request in a fakeNet.
+const roundTrip = 20 * time.Millisecond
+
 // asked is a recorded request.
 type asked struct {
 	peer p2p.PeerID
@@ -235,7 +238,7 @@ func (n *fakeNet) Sync(ctx context.Context, peer p2p.PeerID, req p2p.SyncRequest
 	n.asked = append(n.asked, asked{peer, req})
 	answer := n.answers[peer]
 	n.mu.Unlock()
-	time.Sleep(20 * time.Millisecond) // a round trip
+	time.Sleep(roundTrip)
 	return answer(ctx, req)
 }
 
