@@ -6,36 +6,36 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/p2p/internal/readpace"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/holiman/uint256"
 )
 
 // maxQuestions limits the lanes in one read.
-const maxQuestions = 256
+const maxQuestions = readpace.MaxListed
 
 // runQuestions reads the lanes that the Board asks about, after each block and each call of [Replica.AskNode], until
 // ctx ends. If the chain node is slow, pending questions are answered at the newest finalized block. Errors are logged,
 // and the next block retries.
 func (r *Replica) runQuestions(ctx context.Context) error {
-	pace := newQuestionPace()
+	pace := readpace.New()
 	for {
 		answer := r.answerUrgent
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-r.newBlock:
-			pace, answer = newQuestionPace(), r.answerAll
+			pace, answer = readpace.New(), r.answerAll
 		case <-r.urgent:
-			clear(pace.asked)
-		case <-pace.due:
+			pace.Renew()
+		case <-pace.Due():
 		}
 		if err := answer(ctx, pace); err != nil && ctx.Err() == nil {
 			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
-			pace.backOff()
+			pace.BackOff()
 		}
 	}
 }
@@ -44,10 +44,10 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 func (r *Replica) AskNode() { r.urgent.Notify() }
 
 // answerAll answers all of the Board's questions, until a newer block arrives.
-func (r *Replica) answerAll(ctx context.Context, pace *questionPace) error {
+func (r *Replica) answerAll(ctx context.Context, pace *readpace.Pace) error {
 	for {
 		at, open := r.questions()
-		questions := pace.takeAll(open)
+		questions := pace.TakeAll(open)
 		if err := r.answerEach(ctx, at, questions); err != nil || len(questions) == 0 || len(open) < maxQuestions || r.hasNewBlock() {
 			return err
 		}
@@ -55,13 +55,13 @@ func (r *Replica) answerAll(ctx context.Context, pace *questionPace) error {
 }
 
 // answerUrgent answers the questions that are due between two blocks.
-func (r *Replica) answerUrgent(ctx context.Context, pace *questionPace) error {
+func (r *Replica) answerUrgent(ctx context.Context, pace *readpace.Pace) error {
 	// A new block would interrupt this read, and its own read covers the same lanes.
-	if err := wake.Sleep(ctx, time.Until(pace.resume)); err != nil || r.hasNewBlock() {
+	if err := wake.Sleep(ctx, pace.Pause()); err != nil || r.hasNewBlock() {
 		return err
 	}
 	at, open := r.questions()
-	return r.answerEach(ctx, at, pace.take(open))
+	return r.answerEach(ctx, at, pace.Take(open))
 }
 
 // questions returns the Board's first questions, and the block at which to answer them.
