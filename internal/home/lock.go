@@ -203,7 +203,10 @@ func lock(ctx context.Context, wait time.Duration, path string, self Holder) (*L
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	taken, err := file.TryLockContext(ctx, lockPollInterval)
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, context.DeadlineExceeded) {
+		taken, err = file.TryLock() // on a busy machine, the wait can end before the first attempt
+	}
+	if err != nil {
 		return nil, Holder{}, fmt.Errorf("locking %s: %w", path, err)
 	}
 	if !taken {
