@@ -28,12 +28,7 @@ import (
 // that handles one customer at a time builds a backlog. The shop then spends money that is not on the chain yet.
 func TestShopKeepsUpWithManyCustomers(t *testing.T) {
 	t.Parallel()
-	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
-		t.Run(string(lane), func(t *testing.T) {
-			t.Parallel()
-			inBubble(t, func(t *testing.T, ctx context.Context) { serveCustomers(t, ctx, lane) })
-		})
-	}
+	forLanes(t, serveCustomers)
 }
 
 func serveCustomers(t *testing.T, ctx context.Context, lane netfile.Lane) {
@@ -112,12 +107,7 @@ func (d *deliveryTimes) Deliver(_ context.Context, id fastpay.ID, _ orders.Messa
 // payments also a round trip to a validator.
 func TestShopIsNotifiedWithoutPauses(t *testing.T) {
 	t.Parallel()
-	for _, lane := range []netfile.Lane{netfile.PaymentLane, netfile.VaultLane} {
-		t.Run(string(lane), func(t *testing.T) {
-			t.Parallel()
-			inBubble(t, func(t *testing.T, ctx context.Context) { timeCustomers(t, ctx, lane) })
-		})
-	}
+	forLanes(t, timeCustomers)
 }
 
 func timeCustomers(t *testing.T, ctx context.Context, lane netfile.Lane) {

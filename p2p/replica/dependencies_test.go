@@ -275,3 +275,26 @@ func TestCompleteCreditsFetchesPredecessors(t *testing.T) {
 		p.requireComplete(t, ids)
 	})
 }
+
+// A deadline that is too near to wait for the rate limit ends the fetch.
+func TestCompleteCreditsKeepsTheRateLimitBeforeADeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, stop := newCompleting(t, slowNode{})
+		defer stop()
+		var ids []fastpay.ID
+		for payer := range 64 {
+			tx := p.world.tx(payer, 0, "")
+			env := tx.Envelope()
+			env.Seq, env.Prev = 100, tx.ID() // too long a gap to fetch by id
+			tx, err := p.world.rules.SignTx(env, p.world.payer(payer))
+			require.NoError(t, err)
+			require.NoError(t, p.Update(func(b *fastpay.Board) { require.NoError(t, b.AddQC(p.world.qc(tx))) }))
+			ids = append(ids, tx.ID())
+		}
+		p.read(t, ids...)
+		ctx, cancel := context.WithTimeout(t.Context(), 11*roundTrip)
+		defer cancel()
+		require.Error(t, p.CompleteCredits(ctx, p.net, common.HexToAddress("0xb0b")))
+		require.Less(t, len(p.net.requests("")), len(ids))
+	})
+}

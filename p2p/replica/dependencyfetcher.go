@@ -63,6 +63,7 @@ func (r *Replica) lackOf(id fastpay.ID) (lack fastpay.Lack) {
 				lack.IDs = append(lack.IDs, gap.Last)
 			}
 			delete(lack.Lanes, lane)
+			delete(lack.Gaps, lane)
 		}
 	}
 	return lack
@@ -118,7 +119,9 @@ func (f *dependencyFetcher) fetch(ctx context.Context, batch []*completion) (err
 			break
 		}
 		f.awaitRead(ctx, batch)
-		err = errors.Join(err, f.awaitRequests(ctx))
+		if limited := f.awaitRequests(ctx); limited != nil {
+			return errors.Join(err, limited)
+		}
 	}
 	return err
 }
