@@ -37,3 +37,20 @@ func TestEvictedParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
 		})
 	}
 }
+
+func TestPaymentThatIsExecutedDuringItsReadIsNotResumed(t *testing.T) {
+	s := newSettling(t)
+	child := s.tx(1, 0, "", s.tx(0, 0, "").ID())
+	s.certify(child)
+	s.settle(t.Context(), s.follow())
+	require.Contains(t, s.awaited, child.ID())
+
+	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
+		b.NoteNonce(child.Lane(), 1, at(1))
+		b.NoteHolding(child.Lane(), tx76.Holding{Nonce: 1}, at(1))
+		b.NoteOutcome(outcomeOf(s.committee, child, 1))
+	}))
+	require.Empty(t, s.follow())
+	require.Empty(t, s.open)
+	require.Empty(t, s.awaited)
+}

@@ -5,12 +5,10 @@ import (
 	"container/list"
 	"context"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -164,75 +162,6 @@ func (s *Settler) watchSponsor(ctx context.Context) {
 		}
 	}
 	s.conserving = low() && s.sponsor.balance() < s.sponsor.peak/2
-}
-
-// follow applies the Board's changes and returns the payments that are newly open or can be retried.
-func (s *Settler) follow() (fresh []fastpay.ID) {
-	s.cfg.Replica.Read(func(b *fastpay.Board) {
-		s.strategy.follow(b)
-		if latest := b.Latest(); latest != s.head {
-			s.head, s.headSeen = latest, s.cfg.Now()
-		}
-		var certified []*fastpay.Tx
-		oldest := uint64(math.MaxUint64)
-		b.Changes(s.cursor, func(i fastpay.Item) {
-			switch stage := i.Stage(); stage {
-			case fastpay.StageCertified, fastpay.StageQueuedOnchain:
-				if u := s.open[i.ID()]; u == nil {
-					certified = append(certified, i.Tx())
-				}
-			case fastpay.StageUnknown, fastpay.StageAccepted:
-				// If the payment is open, a later payment's QC certifies it.
-			default:
-				if u := s.open[i.ID()]; u != nil {
-					s.dequeue(u)
-					delete(s.open, i.ID())
-					if stage.Executed() {
-						oldest = min(oldest, u.order)
-					}
-				}
-				if stage.Terminal() {
-					s.submissions.end(i.ID(), stage)
-				}
-			}
-		})
-		s.cursor = b.Version()
-		slices.SortStableFunc(certified, func(a, b *fastpay.Tx) int { return cmp.Compare(a.Seq(), b.Seq()) })
-		fresh = slices.Grow(fresh, len(certified))
-		for _, tx := range certified {
-			s.track(b, tx)
-			fresh = append(fresh, tx.ID())
-		}
-		fresh = append(fresh, s.resumeRead(b)...)
-		if oldest != math.MaxUint64 {
-			s.noteProgress(oldest)
-		}
-		s.admission.follow(b)
-		s.load = s.admission.status().load
-	})
-	return fresh
-}
-
-// noteProgress records that the newest block has executed payments. Call it before updating the load.
-func (s *Settler) noteProgress(oldest uint64) {
-	s.lastBlock = s.mark()
-	if s.load.gas > vaultlist.DefaultMaxGas {
-		s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{oldest, s.lastBlock})
-	}
-}
-
-// track returns the open payment, and adds it if necessary. A payment in a closure may have no QC.
-func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
-	u := s.open[tx.ID()]
-	if u == nil {
-		s.count++
-		c, _ := b.Rules().Committee(tx.CommitteeID()) // the Board holds no payments of unknown committees
-		u = &unsettled{tx: tx, order: s.count, home: tx.Home(c), turn: s.mark()}
-		u.deadline, _ = b.Deadline(tx.ID())
-		s.open[tx.ID()] = u
-		s.setTimer(u, u.turn.time)
-	}
-	return u
 }
 
 // settle schedules payments, submits as many as the chain can take, and reports whether the node accepted any.
