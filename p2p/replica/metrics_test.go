@@ -191,3 +191,12 @@ func TestVotesAndConvictionsNameTheMember(t *testing.T) {
 		allegro_equivocation_total{kind="validator",validator="2"} 1
 	`)
 }
+
+func TestDependencyFetchesBeyondTheQueueAreCounted(t *testing.T) {
+	const queue = 1_024
+	m := measure(t)
+	for range queue + 3 {
+		m.Complete(fastpay.ID{1}) // the replica does not run, so the queue fills
+	}
+	require.EqualValues(t, 3, counter(t, m.registry, "allegro_board_dropped_total"))
+}

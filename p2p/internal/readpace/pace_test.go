@@ -51,3 +51,13 @@ func TestUnansweredQuestionsAreRepeatedOncePerCall(t *testing.T) {
 		require.Nil(t, p.Due())
 	})
 }
+
+func TestBackOffDelaysTheNextRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := New()
+		require.Negative(t, p.Pause())
+		p.BackOff()
+		p.Renew()
+		require.Equal(t, paceInterval, p.Pause(), "further requests do not end the pause")
+	})
+}
