@@ -22,14 +22,15 @@ type signers struct {
 	rules     *fastpay.Rules
 	committee *fastpay.Committee
 	members   []*validator.KeySigner // by signer index
+	voteKeys  []ed25519.PrivateKey   // in the same order
 	payer     *ecdsa.PrivateKey
 	sender    common.Address
 	payee     common.Address
 }
 
 func newSigners(validators int) (*signers, error) {
-	p := &signers{payee: common.Address{19: 1}}
 	keys := make([]ed25519.PrivateKey, validators)
+	p := &signers{voteKeys: keys, payee: common.Address{19: 1}}
 	for i := range keys {
 		var err error
 		if _, keys[i], err = ed25519.GenerateKey(rand.Reader); err != nil {
