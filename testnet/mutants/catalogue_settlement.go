@@ -21,7 +21,7 @@ var settlement = []mutant{
 		voided.always("markVoided", "!mayLackCredit")),
 
 	behavior("settle-without-vote", "4.7: validators also submit payments that they did not vote for",
-		file("validator/internal/settle/settler.go").replace("follow", "u == nil", "u == nil && i.Promised()")),
+		file("validator/internal/settle/follow.go").replace("takeChanges", "s.open[i.ID()] == nil", "s.open[i.ID()] == nil && i.Promised()")),
 	behavior("turns-rotate", "4.7: the turn passes to the next validator",
 		turns.replace("hasRotatingTurn", "uint64(first)+u.turns", "uint64(first)")),
 	behavior("turns-skip-down", "4.7: validators that are down get no turn", turns.always("readRoster", "m.Reached()")),
