@@ -86,7 +86,13 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 		queries = append(queries, f.queriesForNewBlock(b)...)
 	}
 	kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]
-	err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(kept, final, known)...))
+	queries = append(queries, f.queriesForFinalBlocks(kept, final, known)...)
+	var err error
+	if senders == nil && f.narrowing.untried() {
+		_, err = f.chain.tryLogQueries(ctx, queries) // narrowing costs far less than a full block's receipts
+	} else {
+		err = f.chain.runLogQueries(ctx, queries)
+	}
 	f.narrowing.observe(blocks, known, err)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -437,16 +438,18 @@ func (s *fakeEth) GetLogs(f logFilter) ([]types.Log, error) {
 	return found, nil
 }
 
-func (f logFilter) matches(log *types.Log) bool {
-	if len(f.Address) > 0 && !slices.Contains(f.Address, log.Address) || len(f.Topics) > len(log.Topics) {
-		return false
+func (s *fakeEth) GetBlockReceipts(ref rpc.BlockNumberOrHash) ([]wireReceipt, error) {
+	if err := s.n.enter("eth_getBlockReceipts"); err != nil {
+		return nil, err
 	}
-	for i, allowed := range f.Topics {
-		if allowed != nil && !slices.Contains(allowed, log.Topics[i]) {
-			return false
-		}
+	defer s.n.mu.Unlock()
+	hash, _ := ref.Hash()
+	if number, ok := ref.Number(); ok {
+		hash = s.n.canonical[number].Hash
 	}
-	return true
+	return slices.SortedFunc(maps.Values(s.n.known[hash].receipts), func(a, b wireReceipt) int {
+		return int(a.Logs[0].Index) - int(b.Logs[0].Index)
+	}), nil
 }
 
 func (s *fakeEth) GetTransactionReceipt(hash common.Hash) (*wireReceipt, error) {

@@ -52,6 +52,19 @@ func (f logFilter) appendJSON(text []byte) ([]byte, error) {
 	return append(text, '}'), nil
 }
 
+// matches reports whether a log has one of the filter's addresses, and its topics. It ignores the log's block.
+func (f *logFilter) matches(log *types.Log) bool {
+	if len(f.Address) > 0 && !slices.Contains(f.Address, log.Address) || len(f.Topics) > len(log.Topics) {
+		return false
+	}
+	for i, position := range f.Topics {
+		if len(position) > 0 && !slices.Contains(position, log.Topics[i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // mayMatch reports whether a block with the given bloom filter can have matching logs. It is true for a nil bloom.
 func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 	if bloom == nil {
@@ -75,6 +88,9 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 	n := c.failover.active()
 	span := to - from + 1
 	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, resultFunc(found.decode)})
+	if from == to && tooManyLogs(err) {
+		err = c.logsFromReceipts(ctx, hexutil.Uint64(from), filter, found.decode, err)
+	}
 	if err != nil {
 		nodeErr, answered := errors.AsType[*nodeError](err)
 		refused = answered && from < to && !nodeErr.rateLimited() && !errors.Is(err, errUnsupported)
@@ -115,14 +131,40 @@ func (c *Chain) allLogs(ctx context.Context, filter logFilter, from, to uint64) 
 	return all, nil
 }
 
-// runLogQueries applies the results of queries to their blocks, in order. It selects each block by hash, so a reorganisation
-// cannot mix two branches. It skips queries that the block's bloom filter rules out.
+// runLogQueries is like tryLogQueries, but answers the queries with too many results from their blocks' receipts.
 func (c *Chain) runLogQueries(ctx context.Context, queries []logQuery) error {
-	calls := make([]query, 0, len(queries))
-	for i := range queries {
-		if q := &queries[i]; q.mayMatch(q.block.bloom) {
-			calls = append(calls, query{"eth_getLogs", []any{q.in(q.block.Hash)}, resultFunc(q.apply)})
+	for {
+		rest, err := c.tryLogQueries(ctx, queries)
+		if !tooManyLogs(err) {
+			return err
 		}
+		q := &rest[0]
+		if err := c.logsFromReceipts(ctx, q.block.Hash, q.logFilter, q.apply, err); err != nil {
+			return err
+		}
+		queries = rest[1:]
 	}
-	return c.batch(ctx, calls)
+}
+
+// tryLogQueries applies the results of queries to their blocks, in order. It selects each block by hash, so a reorganisation
+// cannot mix two branches. It skips queries that the block's bloom filter rules out. After an error, rest starts with the query
+// that has failed, and no later one has been applied. It overwrites queries.
+func (c *Chain) tryLogQueries(ctx context.Context, queries []logQuery) (rest []logQuery, err error) {
+	queries = slices.DeleteFunc(queries, func(q logQuery) bool { return !q.mayMatch(q.block.bloom) })
+	calls, applied := make([]query, len(queries)), 0
+	for i := range queries {
+		q := &queries[i]
+		calls[i] = query{"eth_getLogs", []any{q.in(q.block.Hash)}, resultFunc(func(result json.RawMessage) error {
+			if applied < i {
+				return nil
+			}
+			if err := q.apply(result); err != nil {
+				return err
+			}
+			applied++
+			return nil
+		})}
+	}
+	err = c.batch(ctx, calls)
+	return queries[applied:], err
 }

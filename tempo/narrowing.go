@@ -37,9 +37,13 @@ const (
 // the next complete block is read when that is used up.
 type narrowing struct {
 	Narrowing
-	budget int // in accounts
-	retry  int // the reads that the last failure has narrowed; 0 once a complete block has been read
+	budget int  // in accounts
+	retry  int  // the reads that the last failure has narrowed; 0 once a complete block has been read
+	failed bool // the last read has failed
 }
+
+// untried reports whether narrowing is enabled and has not yet had the chance to replace a read that fails.
+func (n *narrowing) untried() bool { return n.Senders != nil && !n.failed }
 
 // choose returns the senders to read in a number of new blocks, or nil for all. followed are the accounts of the scope.
 func (n *narrowing) choose(blocks int, followed *tx76.Accounts) *tx76.Accounts {
@@ -59,6 +63,7 @@ func listCost(blocks int, senders *tx76.Accounts) int { return blocks * max(len(
 // observe updates the budget after an attempt to read blocks. A node may refuse long responses or long filters, so each
 // failure changes the kind of the next attempt.
 func (n *narrowing) observe(blocks []block, followed *tx76.Accounts, err error) {
+	n.failed = err != nil
 	if len(blocks) == 0 || IsAbsent(err) { // a reorganisation says nothing about sizes
 		return
 	}

@@ -81,7 +81,7 @@ func TestFailedReadSwitchesNarrowing(t *testing.T) {
 		n := newFakeNode(t)
 		f, read := narrowed(t, n, account(1))
 		n.extend(paymentsFrom(account(3), 1)...)
-		n.script(func() { n.fail = failing(refusal, "eth_getLogs") })
+		n.script(func() { n.fail = failing(refusal, "eth_getLogs", "eth_getBlockReceipts") })
 		_, err := f.poll(t.Context(), rpcHeader{})
 		require.Error(t, err)
 		require.EqualValues(t, 2, read().Finalized.Number, refusal.message)

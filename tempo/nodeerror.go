@@ -66,6 +66,12 @@ func (e *nodeError) refusesBatch() bool {
 		(e.mentions("response too large") || e.mentions("batch") && e.mentions("too large", "too big", "limit", "more than", "not supported"))
 }
 
+// tooManyLogs reports whether the node has refused an eth_getLogs call for the number or size of its results.
+func tooManyLogs(err error) bool {
+	e, stated := errors.AsType[*nodeError](err)
+	return stated && !e.rateLimited() && e.mentions("results", "response size", "too many logs", "logs matched", "logs returned")
+}
+
 // IsAbsent reports whether an error states that the node does not have a block or its data. Other cases of
 // [ErrUnavailable] are failures of the node, and say nothing about the data that it keeps.
 func IsAbsent(err error) bool {
