@@ -450,16 +450,7 @@ func (b *Board) NoteNonce(l Lane, nonce uint64, at Block) (missing []uint64) {
 		b.dropMissed(lane, func(m missedUse) bool { return m.block <= at.Number })
 		b.clearSkipped(lane, at)
 	}
-	if lane.holes > 0 {
-		for _, s := range lane.slots {
-			if s.seq >= nonce {
-				break
-			}
-			if s.use == nil && len(s.records) > 0 {
-				missing = append(missing, s.seq)
-			}
-		}
-	}
+	missing = lane.withoutOutcome(nonce)
 	// The read changes the payments of a lane that was never read before, and payments that have expired since the last
 	// read.
 	first, _ := lane.find(lane.nonce)

@@ -46,3 +46,26 @@ func (b *Board) MissedSlots(l Lane) (slots []uint64) {
 	}
 	return slots
 }
+
+// SlotsWithoutOutcome returns the slots that [Board.NoteNonce] has returned for a nonce and that still lack an outcome, together
+// with those of payments that have arrived since.
+func (b *Board) SlotsWithoutOutcome(l Lane, nonce uint64) []uint64 {
+	if lane := b.lanes[l.ID()]; lane != nil {
+		return lane.withoutOutcome(nonce)
+	}
+	return nil
+}
+
+// withoutOutcome returns the used slots below a nonce that have payments but no outcome.
+func (l *laneRecords) withoutOutcome(nonce uint64) (slots []uint64) {
+	if l.holes == 0 {
+		return nil
+	}
+	end, _ := l.find(nonce)
+	for _, s := range l.slots[:end] {
+		if s.use == nil && len(s.records) > 0 {
+			slots = append(slots, s.seq)
+		}
+	}
+	return slots
+}

@@ -43,7 +43,8 @@ type BalanceReader interface {
 }
 
 // BalancesReader is the capability of a [BalanceReader] to read many accounts with fewer requests. Without it, a payee
-// accepts at most one returning payer per round trip to its node.
+// accepts at most one returning payer per round trip to its node, and none during a search for outcomes. With it, in either
+// kind of network, all methods of the reader must be safe for concurrent use.
 type BalancesReader interface {
 	// BalancesAt is BalanceAt for many owners. An error applies to all of them.
 	BalancesAt(ctx context.Context, number uint64, hash common.Hash, token common.Address, owners []common.Address) ([]uint256.Int, error)
@@ -55,12 +56,16 @@ type chainReader struct {
 	batchSize int            // lanes to read before checking for a newer block
 	holdings  HoldingsReader // nil: the Board gets no balances in the vault
 	balances  BalancesReader // nil: the Board gets no balances of ordinary accounts
+	turn      chan struct{}  // held during a read; nil if the chain is safe for concurrent use
 }
 
 // newChainReader finds the capabilities of chain, and logs the missing ones.
 func newChainReader(chain LaneReader, rules *fastpay.Rules) *chainReader {
 	c := &chainReader{batchSize: maxQuestions}
-	var ok bool
+	_, ok := chain.(BalancesReader)
+	if !ok {
+		c.turn = make(chan struct{}, 1)
+	}
 	if c.LanesReader, ok = chain.(LanesReader); !ok {
 		c.LanesReader, c.batchSize = oneByOne{chain}, 1
 		logger.Infow("Config.Chain is not a LanesReader: reading lanes one by one", "missing", "NoncesAt or OutcomesAt")
@@ -80,6 +85,21 @@ func newChainReader(chain LaneReader, rules *fastpay.Rules) *chainReader {
 		logger.Warnw("Config.Chain is not a BalanceReader: a payment that cites an unknown payment stays incomplete", "missing", "BalanceAt")
 	}
 	return c
+}
+
+// acquire waits until no other read is in progress, if the chain requires that.
+func (c *chainReader) acquire() (release func()) {
+	if c.turn == nil {
+		return func() {}
+	}
+	c.turn <- struct{}{}
+	return func() { <-c.turn }
+}
+
+// readOutcomes returns either an outcome or an error for each slot.
+func (c *chainReader) readOutcomes(ctx context.Context, at fastpay.Block, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
+	defer c.acquire()()
+	return c.OutcomesAt(ctx, at.Number, at.Hash, slots)
 }
 
 // readLanes returns the nonces of lanes, and in a vault also their holdings.

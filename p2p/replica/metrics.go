@@ -30,7 +30,7 @@ type metrics struct {
 	stages map[fastpay.Stage]prometheus.Counter
 	voters []prometheus.Counter // children of votes, by signer index
 
-	droppedPayments, droppedVotes, droppedSettled, unrepaired, uncompleted prometheus.Counter
+	droppedPayments, droppedVotes, droppedSettled, unrepaired, uncompleted, unsearched prometheus.Counter
 
 	last         fastpay.Dropped
 	lastExemplar time.Time // when qcLatency last got an exemplar
@@ -62,7 +62,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	dropped := set.Counter("allegro_board_dropped_total", "Payments and votes that the Board refused or evicted at its limits.", "what")
 	m.droppedPayments, m.droppedVotes, m.droppedSettled = dropped.WithLabelValues("payment"), dropped.WithLabelValues("stray_vote"), dropped.WithLabelValues("settled")
 	m.unaudited, m.unrepaired = dropped.WithLabelValues("audit"), dropped.WithLabelValues("repair")
-	m.uncompleted = dropped.WithLabelValues("dependencies")
+	m.uncompleted, m.unsearched = dropped.WithLabelValues("dependencies"), dropped.WithLabelValues("search")
 	m.stages = map[fastpay.Stage]prometheus.Counter{fastpay.StageUnknown: prometheus.NewCounter(prometheus.CounterOpts{Name: "allegro_tx_no_stage_total"})} // never registered
 	for _, s := range fastpay.Stages() {
 		m.stages[s] = m.stage.WithLabelValues(string(s)) // export 0, or the first stuck or lost payment would not show as an increase

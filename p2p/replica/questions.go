@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -34,10 +33,14 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 		case <-pace.Due():
 		}
 		if err := answer(ctx, pace); err != nil && ctx.Err() == nil {
-			logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
+			logFailedRead(err)
 			pace.BackOff()
 		}
 	}
+}
+
+func logFailedRead(err error) {
+	logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
 }
 
 // AskNode starts reading the Board's most urgent lanes now instead of at the next block. It does not block.
@@ -84,8 +87,9 @@ func (r *Replica) answerEach(ctx context.Context, at fastpay.Block, questions []
 
 func (r *Replica) hasNewBlock() bool { return len(r.newBlock) > 0 }
 
-// answer reads lanes at a block, and then the outcomes of their used slots that are still unknown.
+// answer reads lanes at a block, and starts a search for the outcomes of their used slots that are still unknown.
 func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fastpay.LaneQuestion) error {
+	defer r.chain.acquire()()
 	var balances map[int]uint256.Int
 	var skipped map[int]uint64
 	var balancesErr, skippedErr error
@@ -96,10 +100,9 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 	if reading.Wait(); err != nil {
 		return err
 	}
-	var slots []tx76.Slot
-	if err := r.Update(func(b *fastpay.Board) {
+	err = r.Update(func(b *fastpay.Board) {
 		for i, q := range questions {
-			slots = appendSlots(slots, q, b.NoteNonce(q.Lane, nonces[i], at))
+			b.NoteNonce(q.Lane, nonces[i], at)
 		}
 		for i, nonce := range skipped {
 			b.NoteSkippedNonce(questions[i].Lane, nonce, questions[i].Skipped)
@@ -110,67 +113,11 @@ func (r *Replica) answer(ctx context.Context, at fastpay.Block, questions []fast
 		for i, balance := range balances {
 			b.NoteHolding(questions[i].Lane, tx76.Holding{Nonce: nonces[i], Balance: balance}, at)
 		}
-	}); err != nil {
-		return err
-	}
-	errs := []error{balancesErr, skippedErr}
-	for ; len(slots) > 0 && !r.hasNewBlock(); slots = slots[min(len(slots), maxQuestions):] {
-		errs = append(errs, r.readOutcomes(ctx, at, true, slots[:min(len(slots), maxQuestions)]))
-	}
-	return errors.Join(append(errs, r.readMissed(ctx, questions))...)
-}
-
-// readMissed reads the outcomes that the follower has skipped in blocks that are not final yet. Lanes that do not
-// fit in one read wait until those blocks are final.
-func (r *Replica) readMissed(ctx context.Context, questions []fastpay.LaneQuestion) error {
-	var latest fastpay.Block
-	var slots []tx76.Slot
-	r.Read(func(b *fastpay.Board) {
-		latest = b.Latest()
-		for _, q := range questions {
-			if missed := b.MissedSlots(q.Lane); len(slots)+len(missed) <= maxQuestions {
-				slots = appendSlots(slots, q, missed)
+		for i, q := range questions {
+			if !r.searcher.Add(b, q, nonces[i]) {
+				r.metrics.unsearched.Inc()
 			}
 		}
 	})
-	if len(slots) == 0 || r.hasNewBlock() {
-		return nil
-	}
-	// After a reorg the slots may be unused, and the search for them would go through the whole chain.
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		defer cancel()
-		_ = r.Wait(ctx, func(b *fastpay.Board) bool { return b.Latest() != latest }) // fails only if the read has ended
-	}()
-	if err := r.readOutcomes(ctx, latest, false, slots); ctx.Err() == nil {
-		return err
-	}
-	return nil // the new block starts another read
-}
-
-// readOutcomes reads the outcomes of slots that were used as of a block. Unless that block is final, it stores them only
-// if it is still the latest.
-func (r *Replica) readOutcomes(ctx context.Context, at fastpay.Block, final bool, slots []tx76.Slot) error {
-	outcomes, failed := r.chain.OutcomesAt(ctx, at.Number, at.Hash, slots)
-	stored := r.Update(func(b *fastpay.Board) {
-		for i, o := range outcomes {
-			if failed[i] == nil && (final || at == b.Latest()) {
-				b.NoteOutcome(*o)
-			}
-		}
-	})
-	for i, err := range failed {
-		if err != nil { // the others probably failed for the same reason
-			return errors.Join(stored, fmt.Errorf("lane of %s, slot %d: %w", slots[i].Owner, slots[i].Nonce, err))
-		}
-	}
-	return stored
-}
-
-func appendSlots(slots []tx76.Slot, q fastpay.LaneQuestion, nonces []uint64) []tx76.Slot {
-	for _, k := range nonces {
-		slots = append(slots, tx76.Slot{Lane: tx76.Lane{Owner: q.Lane.Sender, NonceKey: q.NonceKey}, Nonce: k})
-	}
-	return slots
+	return errors.Join(err, balancesErr, skippedErr)
 }

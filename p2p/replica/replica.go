@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/p2p/internal/outcomes"
 	"github.com/allegro-p2p/allegro/p2p/tracing"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/prometheus/client_golang/prometheus"
@@ -82,9 +83,10 @@ func Greeted(network Network) []p2p.PeerInfo {
 // Replica owns one peer's Board. It implements [p2p.PaymentsSink], and [p2p.Responder] for peers that do not vote. It
 // is safe for concurrent use.
 type Replica struct {
-	cfg     Config
-	metrics *metrics
-	chain   *chainReader // nil without Config.Chain
+	cfg      Config
+	metrics  *metrics
+	chain    *chainReader       // nil without Config.Chain
+	searcher *outcomes.Searcher // nil without Config.Chain
 
 	pages   *pages    // nil without a store
 	history *history  // nil unless this is a wallet with a store; guarded by mu after startup
@@ -145,6 +147,7 @@ func New(cfg Config) (*Replica, error) {
 	}
 	if cfg.Chain != nil {
 		r.chain = newChainReader(cfg.Chain, cfg.Rules)
+		r.searcher = outcomes.NewSearcher(r, r.chain.readOutcomes)
 	}
 	if cfg.Registerer != nil {
 		defer r.registerBacklog(cfg.Registerer) // a scrape reads the Board, so restore it first

@@ -83,7 +83,7 @@ groups:
 
       # Evicting settled payments is normal.
       - alert: AllegroBoardDrops
-        expr: sum by (instance, what) (increase(allegro_board_dropped_total{what!~"settled|audit|dependencies"}[5m])) > 0
+        expr: sum by (instance, what) (increase(allegro_board_dropped_total{what!~"settled|audit|dependencies|search"}[5m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects or evicts payments and votes ({{ $labels.what }}): its Board is full."
