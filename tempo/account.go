@@ -34,6 +34,19 @@ func (c *Chain) Account(ctx context.Context, block Header, token, owner common.A
 // Accounts is like [Chain.Account] for many lanes, in as few requests as the node allows. It returns an account and an
 // error for each lane. An account with an error is the zero value.
 func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
+	return c.readAccounts(ctx, block, token, lanes, c.outcomesAt)
+}
+
+// AccountsWithoutSearch is like [Chain.Accounts], but returns [ErrSearchRequired] for each lane that needs a search of the
+// logs. Such a search takes a request for every [Options.LogRange] blocks since the lane's last transaction.
+func (c *Chain) AccountsWithoutSearch(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
+	return c.readAccounts(ctx, block, token, lanes, c.knownOutcomes)
+}
+
+// outcomesFunc returns either an outcome or an error for each slot.
+type outcomesFunc func(context.Context, Header, []tx76.Slot) ([]*tx76.Outcome, []error)
+
+func (c *Chain) readAccounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane, find outcomesFunc) ([]Account, []error) {
 	for i := range lanes {
 		c.recent.add(lanes[i].Owner) // before the read, so that the follower misses no later block
 	}
@@ -45,7 +58,7 @@ func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address
 			last, indexes = append(last, tx76.Slot{Lane: lane, Nonce: accounts[i].Nonce - 1}), append(indexes, i)
 		}
 	}
-	outcomes, missing := c.outcomesAt(ctx, block, last)
+	outcomes, missing := find(ctx, block, last)
 	for j, i := range indexes {
 		accounts[i].Last, errs[i] = outcomes[j], missing[j]
 	}

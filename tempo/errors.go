@@ -25,6 +25,10 @@ var (
 	// receipts does.
 	ErrPruned = errors.New("the node has pruned the required receipts: use a node that runs without --full and --minimal")
 
+	// ErrSearchRequired means that a lane's last transaction is neither cached nor stored. Only
+	// [Chain.AccountsWithoutSearch] returns it.
+	ErrSearchRequired = errors.New("the account's last transaction must be searched for in the chain's logs")
+
 	// ErrCheckNonce means that a submitted transaction is already known, has a used nonce, or is priced below a pending
 	// transaction with the same nonce. Only the lane's nonce and its outcome show whether it took effect.
 	ErrCheckNonce = errors.New("the node already has this transaction or another one with the same nonce: check the lane's nonce")

@@ -48,7 +48,7 @@ func cacheable(o *tx76.Outcome) bool {
 // outcomesAt returns the outcomes of slots that have been used as of block. It tries the cache, the store and then the
 // node's logs. For each slot it returns either an outcome or an error.
 func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
-	outcomes, errs := c.cachedOutcomes(ctx, block, slots)
+	outcomes, errs := c.knownOutcomes(ctx, block, slots)
 	missing := make(map[tx76.Slot][]int) // slot → its indexes in slots
 	search := func() {
 		found, err := c.searchOutcomes(ctx, block, missing)
@@ -65,6 +65,23 @@ func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot)
 		clear(missing)
 	}
 	for i, slot := range slots {
+		if errs[i] == ErrSearchRequired {
+			missing[slot], errs[i] = append(missing[slot], i), nil
+		}
+		if len(missing) == maxSearchSlots {
+			search()
+		}
+	}
+	if len(missing) > 0 {
+		search()
+	}
+	return outcomes, errs
+}
+
+// knownOutcomes is like outcomesAt, but returns [ErrSearchRequired] instead of searching the logs.
+func (c *Chain) knownOutcomes(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
+	outcomes, errs := c.cachedOutcomes(ctx, block, slots)
+	for i, slot := range slots {
 		if outcomes[i] == nil && errs[i] == nil {
 			outcomes[i] = c.storedOutcome(block, slot)
 		}
@@ -73,14 +90,8 @@ func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot)
 		case c.isPruned(slot):
 			errs[i] = ErrPruned
 		default:
-			missing[slot] = append(missing[slot], i)
+			errs[i] = ErrSearchRequired
 		}
-		if len(missing) == maxSearchSlots {
-			search()
-		}
-	}
-	if len(missing) > 0 {
-		search()
 	}
 	return outcomes, errs
 }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -24,10 +23,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// stalledSearches makes the peers' nodes leave each search for the logs of some accounts unanswered.
+// stalledSearches makes the peers' nodes leave each search for the logs of an account unanswered, until resume is closed.
 type stalledSearches struct {
-	accounts atomic.Pointer[[]common.Address]
-	count    atomic.Int32
+	account atomic.Pointer[common.Address]
+	resume  chan struct{}
+	count   atomic.Int32
 }
 
 func (s *stalledSearches) dial(_ string, chain *devchain.Chain, options tempo.Options) *tempo.Chain {
@@ -35,10 +35,16 @@ func (s *stalledSearches) dial(_ string, chain *devchain.Chain, options tempo.Op
 	options.RequestTimeout = time.Hour
 	return tempo.NewInProcess(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
-		if err != nil || s.stalls(body) {
-			s.count.Add(1)
-			<-r.Context().Done()
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
+		}
+		if s.stalls(body) {
+			s.count.Add(1)
+			select {
+			case <-s.resume:
+			case <-r.Context().Done():
+			}
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		node.ServeHTTP(w, r)
@@ -46,10 +52,8 @@ func (s *stalledSearches) dial(_ string, chain *devchain.Chain, options tempo.Op
 }
 
 func (s *stalledSearches) stalls(request []byte) bool {
-	accounts := s.accounts.Load()
-	return accounts != nil && bytes.Contains(request, []byte("fromBlock")) && slices.ContainsFunc(*accounts, func(a common.Address) bool {
-		return bytes.Contains(request, []byte(common.Bytes2Hex(a[:])))
-	})
+	account := s.account.Load()
+	return account != nil && bytes.Contains(request, []byte("fromBlock")) && bytes.Contains(request, []byte(common.Bytes2Hex(account[:])))
 }
 
 // Bob was offline while Alice paid him. He accepts Carol's payment while he searches for the outcome of Alice's.
@@ -64,7 +68,7 @@ func TestPayeeAcceptsDuringASearch(t *testing.T) {
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		disk := v.crash(t, "bob")
 		requireStage(t, ctx, alice, pay(t, ctx, alice, bob, 1), fastpay.StageFinalized)
-		searches.accounts.Store(&[]common.Address{alice.Client.Address()})
+		searches.account.Store(new(alice.Client.Address()))
 		v.restart(t, "bob", disk)
 		require.Eventually(t, func() bool { return searches.count.Load() > 0 }, time.Minute, 10*time.Millisecond)
 
@@ -72,5 +76,29 @@ func TestPayeeAcceptsDuringASearch(t *testing.T) {
 		id := pay(t, ctx, v.Peer("carol"), bob, 1)
 		require.True(t, acceptsWithin(t, bob, id, time.Minute))
 		require.Equal(t, fastpay.StageCertified, stage(bob, id))
+	})
+}
+
+// Alice has used her lane without the network, so the validators must search for that transaction before they decide on her
+// payment. She keeps submitting it. Carol's first payment does not wait for those searches.
+func TestValidatorsVoteDuringASearch(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		searches := stalledSearches{resume: make(chan struct{})}
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) { inAccounts(cfg); cfg.DialEmbedded = searches.dial })
+		defer v.close(t)
+		alice, bob, manual := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "alice")
+		v.foreign(t, ctx, manual, manual.lane().NonceKey(v.Committee()), 0, common.Address{1}, 1)
+		waitBlocks(t, ctx, alice, 4)
+		_, _, err := alice.Balance(ctx, manual.address) // her own node finds the transaction
+		require.NoError(t, err)
+		searches.account.Store(&manual.address)
+		slow := pay(t, ctx, alice, bob, 1)
+		waitBlocks(t, ctx, alice, 8)
+
+		requireStage(t, ctx, bob, pay(t, ctx, v.Peer("carol"), bob, 1), fastpay.StageCertified)
+		require.EqualValues(t, len(v.validators()), searches.count.Load(), "each validator searches once")
+		close(searches.resume)
+		requireStage(t, ctx, bob, slow, fastpay.StageFinalized)
 	})
 }

@@ -120,15 +120,15 @@ type VaultSuccessionSigner interface {
 // capabilities holds the capabilities of the configured chain and signer. A field is nil if its capability is missing or
 // the network does not use it.
 type capabilities struct {
-	accounts  AccountsReader
-	policies  *tempo.Chain // checks many transfers at once
-	balances  replica.BalancesReader
-	sender    BatchSender
-	tokens    TokenFinder
-	transfers TransferReader
-	memos     MemoReader
-	vault     VaultChain
-	blocks    BlockInspector
+	accounts   AccountsReader
+	tempoChain *tempo.Chain // checks many transfers at once, and reads lanes without a search
+	balances   replica.BalancesReader
+	sender     BatchSender
+	tokens     TokenFinder
+	transfers  TransferReader
+	memos      MemoReader
+	vault      VaultChain
+	blocks     BlockInspector
 
 	localKey       *KeySigner // its signatures need no verification
 	payments       PaymentSigner
@@ -153,8 +153,8 @@ func resolve[T any](value any, missing *[]string, methods, effect string) T {
 // resolveCapabilities finds the capabilities of a configuration. It returns an error if a required one is missing.
 func resolveCapabilities(cfg *Config) (c capabilities, err error) {
 	c.accounts = resolve[AccountsReader](cfg.Chain, &c.slower, "Accounts", "lanes are read one by one")
-	if chain, ok := cfg.Chain.(*tempo.Chain); ok { // a wrapper may override CanTransfer or BalanceAt, which these would bypass
-		c.policies, c.balances = chain, chain
+	if chain, ok := cfg.Chain.(*tempo.Chain); ok { // a wrapper may override Accounts, CanTransfer or BalanceAt, which these would bypass
+		c.tempoChain, c.balances = chain, chain
 	}
 	c.sender = resolve[BatchSender](cfg.Chain, &c.slower, "SendAll", "transactions are sent one by one")
 	c.tokens = resolve[TokenFinder](cfg.Chain, &c.missing, "HasToken", "a missing fee token is not diagnosed")

@@ -71,7 +71,8 @@ type Limits struct {
 	Intake int
 	// Pool is the number of refused payments that are kept because they may become valid. Each takes about 1 KB.
 	Pool int
-	// Readers is the number of concurrent reads of chain state.
+	// Readers is the number of concurrent reads of chain state. With a [tempo.Chain], as many searches of its logs run
+	// in addition.
 	Readers int
 	// Waiting is the number of requests that may wait for a read or a signature. They accumulate while the node or the
 	// disk hangs, because wallets resubmit. Each takes about 300 bytes, and the default holds one or two seconds of

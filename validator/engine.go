@@ -34,9 +34,9 @@ type engine struct {
 	journal *journal
 	metrics *metrics
 
-	settler  *settle.Settler
-	accounts AccountsReader // nil if the chain lacks it
-	policies *tempo.Chain   // see capabilities
+	settler    *settle.Settler
+	accounts   AccountsReader // nil if the chain lacks it
+	tempoChain *tempo.Chain   // see capabilities
 
 	requests chan request            // from Submit and gossip; a full channel means busy
 	updates  chan tempo.Update       // from the follower
@@ -58,6 +58,7 @@ type engine struct {
 	steps    []step            // that lead to snap, for the reads in progress
 	pool     *pool
 	parked   map[readKey][]request // waiting for a read of the pinned block
+	searches searches
 	signing  map[fastpay.ID][]chan<- p2p.SubmitResult
 	waiting  int                // number of requests in parked and signing
 	outbox   []*fastpay.Promise // decided votes that the committer has not taken yet

@@ -17,6 +17,7 @@ type readKey struct {
 	lane     fastpay.Lane     // zero for a policy
 	transfer fastpay.Transfer // zero for a lane
 	sponsor  bool
+	search   bool // the lane's last transaction is searched for; see [searches]
 }
 
 type readJob struct {
@@ -25,7 +26,7 @@ type readJob struct {
 }
 
 type readResult struct {
-	key     readKey
+	readJob
 	account fastpay.Account
 	refusal error // from the token's policy
 	err     error // from the node
@@ -102,6 +103,11 @@ func (e *engine) takeReads(found []readResult) {
 		waiting := e.parked[res.key]
 		delete(e.parked, res.key)
 		e.waiting -= len(waiting)
+		e.searches.end(res.key)
+		if errors.Is(res.err, tempo.ErrSearchRequired) {
+			e.parkForSearch(res.readJob, waiting)
+			continue
+		}
 		if res.err != nil {
 			err := fmt.Errorf("%w: reading the node at block %d: %w", fastpay.TemporaryUnavailable, res.key.block.Number, res.err)
 			if errors.Is(res.err, tempo.ErrPruned) {
@@ -151,19 +157,19 @@ func (e *engine) noteLanes(read []readResult) {
 // maxReads is the maximum number of lanes or policies in one request.
 const maxReads = 256
 
-// runReader reads chain state for the engine until ctx ends.
-func (e *engine) runReader(ctx context.Context) error {
+// runReader reads chain state for the jobs of a queue until ctx ends.
+func (e *engine) runReader(ctx context.Context, queue <-chan readJob) error {
 	for {
 		var jobs []readJob
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case job := <-e.reads:
+		case job := <-queue:
 			jobs = append(jobs, job)
 		}
 		for more := true; more && len(jobs) < maxReads; {
 			select {
-			case job := <-e.reads:
+			case job := <-queue:
 				jobs = append(jobs, job)
 			default:
 				more = false
@@ -186,7 +192,7 @@ func (e *engine) runReader(ctx context.Context) error {
 // groupSize returns the number of leading jobs that can be read in one request.
 func (e *engine) groupSize(jobs []readJob) int {
 	first := jobs[0].key
-	if policy := first.lane == (fastpay.Lane{}); first.sponsor || policy && e.policies == nil || !policy && e.accounts == nil {
+	if policy := first.lane == (fastpay.Lane{}); first.sponsor || policy && e.tempoChain == nil || !policy && e.accounts == nil {
 		return 1
 	}
 	for n, job := range jobs {
@@ -201,7 +207,7 @@ func (e *engine) groupSize(jobs []readJob) int {
 func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 	found := make([]readResult, len(jobs))
 	for i := range jobs {
-		found[i].key = jobs[i].key
+		found[i].readJob = jobs[i]
 	}
 	switch first := jobs[0].key; {
 	case first.sponsor:
@@ -223,7 +229,9 @@ func (e *engine) read(ctx context.Context, jobs ...readJob) []readResult {
 		if found[i].err = errs[i]; errs[i] == nil {
 			found[i].account, found[i].err = accountOf(jobs[i].key.lane, accounts[i])
 		}
-		e.metrics.countRead("lane", found[i].err)
+		if !errors.Is(errs[i], tempo.ErrSearchRequired) {
+			e.metrics.countRead("lane", found[i].err)
+		}
 	}
 	return found
 }
@@ -238,17 +246,20 @@ func (e *engine) readLanes(ctx context.Context, jobs []readJob) ([]tempo.Account
 	for i, job := range jobs {
 		lanes[i] = tx76.Lane{Owner: job.key.lane.Sender, NonceKey: job.key.lane.NonceKey(job.committee)}
 	}
+	if e.tempoChain != nil && !first.search {
+		return e.tempoChain.AccountsWithoutSearch(ctx, first.block, first.lane.Asset, lanes)
+	}
 	return e.accounts.Accounts(ctx, first.block, first.lane.Asset, lanes)
 }
 
 func (e *engine) readPolicies(ctx context.Context, jobs []readJob) []error {
 	first := jobs[0].key
-	if t := first.transfer; e.policies == nil {
+	if t := first.transfer; e.tempoChain == nil {
 		return []error{e.cfg.Chain.CanTransfer(ctx, first.block, t.Asset, t.Sender, t.Recipient, [32]byte{})}
 	}
 	transfers := make([]tempo.TransferCall, len(jobs))
 	for i, job := range jobs {
 		transfers[i] = tempo.TransferCall{Token: job.key.transfer.Asset, From: job.key.transfer.Sender, To: job.key.transfer.Recipient}
 	}
-	return e.policies.CanTransferEach(ctx, first.block, transfers)
+	return e.tempoChain.CanTransferEach(ctx, first.block, transfers)
 }

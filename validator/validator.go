@@ -140,7 +140,7 @@ func New(cfg Config) (*Validator, error) {
 func newEngine(v *Validator) (*engine, error) {
 	e := &engine{
 		cfg: &v.cfg, replica: v.replica, journal: v.journal, metrics: v.metrics, halted: v.halt.get, stopped: v.halt.stopped, status: v.gates,
-		settler: v.settler, accounts: v.caps.accounts, policies: v.caps.policies, mayVote: v.MayVote, missed: &v.missed,
+		settler: v.settler, accounts: v.caps.accounts, tempoChain: v.caps.tempoChain, mayVote: v.MayVote, missed: &v.missed,
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
 		commits:  make(chan []*fastpay.Promise),
@@ -152,6 +152,7 @@ func newEngine(v *Validator) (*engine, error) {
 		missing:  make(chan missing, v.cfg.Limits.Intake),
 		views:    make(chan fastpay.HeadView, 1),
 		pool:     newPool(v.cfg.Limits.Pool),
+		searches: searches{jobs: make(chan readJob, v.cfg.Limits.Intake), byLane: make(map[fastpay.Lane]readKey)},
 		parked:   make(map[readKey][]request),
 		signing:  make(map[fastpay.ID][]chan<- p2p.SubmitResult),
 	}
@@ -201,7 +202,9 @@ func (v *Validator) Run(ctx context.Context) error {
 		v.followChain, v.runSettler, v.runFetcher, v.runSeats, v.registerCommittees,
 	}
 	for range v.cfg.Limits.Readers {
-		tasks = append(tasks, v.engine.runReader)
+		for _, queue := range []chan readJob{v.engine.reads, v.engine.searches.jobs} {
+			tasks = append(tasks, func(ctx context.Context) error { return v.engine.runReader(ctx, queue) })
+		}
 	}
 	return v.assembly.Run(ctx, tasks...)
 }
