@@ -38,7 +38,8 @@ func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address
 }
 
 // AccountsWithoutSearch is like [Chain.Accounts], but returns [ErrSearchRequired] for each lane that needs a search of the
-// logs. Such a search takes a request for every [Options.LogRange] blocks since the lane's last transaction.
+// logs. At a node without old state, that takes a query for every [Options.LogRange] blocks since the lane's last
+// transaction.
 func (c *Chain) AccountsWithoutSearch(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
 	return c.readAccounts(ctx, block, token, lanes, c.knownOutcomes)
 }

@@ -87,7 +87,7 @@ func TestAccountExchanges(t *testing.T) {
 	require.EqualValues(t, 1, exchanges.Load(), "a lane whose outcome is known")
 }
 
-// The search finds an arbitrarily old outcome, in ranges that the node accepts.
+// Even without old state, the search finds an arbitrarily old outcome, in ranges that the node accepts.
 func TestAccountSearchesBackwards(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
@@ -102,7 +102,7 @@ func TestAccountSearchesBackwards(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newFakeNode(t)
-			n.maxRange = tt.nodeMax
+			n.maxRange, n.oldestState = tt.nodeMax, 3000
 			n.extend(payment{from: account(1), to: account(2), amount: 10})
 			n.extendBy(2999)
 			c := n.inProcess(t, tt.opts)

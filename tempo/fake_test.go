@@ -77,6 +77,8 @@ type fakeNode struct {
 	oldest    uint64 // first block whose logs are kept
 	subs      map[rpc.ID]*rpc.Notifier
 
+	oldestState uint64 // first block whose state is kept
+
 	// fail, if not nil, is called before each method and may return its error.
 	fail func(method string) error
 	// before, if not nil, runs before each method, without the mutex.
@@ -376,12 +378,22 @@ func (s *fakeEth) GetBlockByHash(hash common.Hash, _ bool) (*wireHeader, error) 
 	return wireOf(s.n.known[hash]), nil
 }
 
-func (s *fakeEth) Call(msg callMsg, at blockRef) (hexutil.Bytes, error) {
+func (n *fakeNode) blockAt(ref rpc.BlockNumberOrHash) *fakeBlock {
+	if number, ok := ref.Number(); ok {
+		return n.canonical[number]
+	}
+	return n.known[*ref.BlockHash]
+}
+
+func (s *fakeEth) Call(msg callMsg, at rpc.BlockNumberOrHash) (hexutil.Bytes, error) {
 	if err := s.n.enter("eth_call"); err != nil {
 		return nil, err
 	}
 	defer s.n.mu.Unlock()
-	b := s.n.known[at.BlockHash]
+	b := s.n.blockAt(at)
+	if b != nil && b.Number < s.n.oldestState {
+		return nil, rpcError{code: -32000, message: "missing trie node"}
+	}
 	if b == nil || at.RequireCanonical && !s.n.isCanonical(b) {
 		return nil, rpcError{code: -32000, message: "hash is not currently canonical"}
 	}
@@ -443,11 +455,7 @@ func (s *fakeEth) GetBlockReceipts(ref rpc.BlockNumberOrHash) ([]wireReceipt, er
 		return nil, err
 	}
 	defer s.n.mu.Unlock()
-	hash, _ := ref.Hash()
-	if number, ok := ref.Number(); ok {
-		hash = s.n.canonical[number].Hash
-	}
-	return slices.SortedFunc(maps.Values(s.n.known[hash].receipts), func(a, b wireReceipt) int {
+	return slices.SortedFunc(maps.Values(s.n.blockAt(ref).receipts), func(a, b wireReceipt) int {
 		return int(a.Logs[0].Index) - int(b.Logs[0].Index)
 	}), nil
 }

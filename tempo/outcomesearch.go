@@ -180,13 +180,15 @@ func (c *Chain) cachedOutcomes(ctx context.Context, block Header, slots []tx76.S
 }
 
 // searchOutcomes searches the logs backwards from block for the outcomes of slots. The range of each request grows, or
-// shrinks if the node rejects it. The error explains why some outcomes were not found.
+// shrinks if the node rejects it. After as many requests as there are missing slots, it bounds those and skips the blocks in
+// between. The error explains why some outcomes were not found.
 func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76.Slot][]int) (map[tx76.Slot]*tx76.Outcome, error) {
 	finalized := c.finalized.Load()
 	found := make(map[tx76.Slot]*tx76.Outcome, len(slots))
 	first := min(c.opts.FirstBlock, block.Number)
 	window := uint64(firstWindow)
-	for to := block.Number; ; {
+	var bounds []slotBound
+	for to, steps := block.Number, 0; ; {
 		from := first
 		window = min(window, c.logRange())
 		if to-first >= window {
@@ -222,6 +224,17 @@ func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76
 			return found, fmt.Errorf("the nonce has been used, but no block from %d on has a log of it: %w", first, ErrUnavailable)
 		}
 		to, window = from-1, window*windowGrowth
+		if steps++; bounds == nil && steps >= len(slots)-len(found) {
+			for slot := range slots {
+				if found[slot] == nil {
+					bounds = append(bounds, slotBound{slot, first, to})
+				}
+			}
+			c.boundSlots(ctx, bounds)
+		}
+		if next, ok := newestMissing(bounds, found); ok && next.last < to {
+			to, window = next.last, next.last-next.first+1
+		}
 	}
 }
 

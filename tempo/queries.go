@@ -29,6 +29,11 @@ func callQuery(block Header, contract common.Address, input []byte, into *hexuti
 	return query{"eth_call", []any{callMsg{To: contract, Data: input}, pinnedTo(block)}, into}
 }
 
+// atNumber returns the result of callQuery for the canonical block with a number instead.
+func (q query) atNumber(number uint64) query {
+	return query{q.method, []any{q.args[0], hexutil.Uint64(number)}, q.into}
+}
+
 // blockQuery reads a block without its transaction bodies. ref is a [Tag] or a [hexutil.Uint64].
 func blockQuery(ref, into any) query {
 	return query{"eth_getBlockByNumber", []any{ref, false}, into}

@@ -54,5 +54,6 @@ func TestVaultIsRead(t *testing.T) {
 		for _, who := range []person{s.alice, s.bob, s.carol} {
 			require.True(t, f.touched[who.address])
 		}
+		s.requireQuickSearch(options, s.alice, tempo.VaultKey(tempo.PathUSD), settled)
 	})
 }
