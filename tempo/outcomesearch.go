@@ -136,15 +136,23 @@ func (c *Chain) storeOutcomes(outcomes []tx76.Outcome) {
 // describeEachRevert calls describeReverts for each reverted outcome, and replaces the outcome by the error if that
 // fails. finalized is a block that was final when the outcomes were read, or 0.
 func (c *Chain) describeEachRevert(ctx context.Context, outcomes []*tx76.Outcome, errs []error, finalized uint64) {
+	var reverted []*tx76.Outcome
+	var indexes []int
 	for i, o := range outcomes {
-		if o == nil || o.Success || o.Attempted != (common.Hash{}) {
+		if o != nil && !o.Success && o.Attempted == (common.Hash{}) {
+			reverted, indexes = append(reverted, o), append(indexes, i)
+		}
+	}
+	failed := c.describeReverts(ctx, reverted)
+	for j, i := range indexes {
+		if errs[i] = failed; failed != nil && len(reverted) > 1 { // one outcome must not fail the others
+			errs[i] = c.describeReverts(ctx, reverted[j:j+1])
+		}
+		if errs[i] != nil {
+			outcomes[i] = nil
 			continue
 		}
-		if err := c.describeReverts(ctx, []*tx76.Outcome{o}); err != nil {
-			outcomes[i], errs[i] = nil, err
-			continue
-		}
-		c.cacheOutcomes([]tx76.Outcome{*o}, finalized)
+		c.cacheOutcomes([]tx76.Outcome{*reverted[j]}, finalized)
 	}
 }
 

@@ -1,8 +1,12 @@
 package tempo
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"math"
 	"slices"
+	"sort"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
@@ -12,57 +16,122 @@ import (
 
 // OutflowWindow is the number of blocks, up to and including that of a reverted payment, that are searched for the
 // transaction that drained the payer's account. It is an hour of Tempo's blocks, the default lifetime of a payment. It
-// bounds the cost of a revert, and it is a constant so that all peers find the same transaction. The search reads one
-// account's logs in chunks of [Options.LogRange].
+// bounds the cost of a revert, and it is a constant so that all peers find the same transaction.
 const OutflowWindow = 7_200
 
-// outflow returns the last transaction before o, within [OutflowWindow], that moved token out of the sender's account
-// without using the nonce key of o. It returns the zero hash if there is none.
-func (c *Chain) outflow(ctx context.Context, o *tx76.Outcome, token common.Address) (common.Hash, error) {
-	filter := logFilter{
-		Address: []common.Address{token, NoncePrecompile},
-		Topics:  [][]common.Hash{{TopicTransfer, TopicNonceIncremented}, {addressWord(o.Sender)}},
+// funding is the balance from which a payment is made.
+type funding struct{ sender, token common.Address }
+
+// revert is a payment that has reverted.
+type revert struct {
+	*tx76.Outcome
+	funding funding
+}
+
+// windowStart returns the first block of the revert's [OutflowWindow].
+func (r revert) windowStart() uint64 { return r.BlockNumber - min(r.BlockNumber, OutflowWindow-1) }
+
+// findOutflows sets the Outflow of reverts: the last earlier transaction, within [OutflowWindow], that moved the token out of the
+// sender's account without using the payment's nonce key. The reverts of a group have the same funding. Many groups share one
+// search. If that fails, it is split, because the response may have been too large.
+func (c *Chain) findOutflows(ctx context.Context, groups [][]revert) error {
+	if len(groups) <= maxSearchSlots {
+		err := c.searchOutflows(ctx, slices.Concat(groups...))
+		if err == nil {
+			return nil
+		}
+		if len(groups) == 1 {
+			return fmt.Errorf("searching for the transfer that drained account %s: %w", groups[0][0].Sender, err)
+		}
 	}
-	first := o.BlockNumber - min(o.BlockNumber, OutflowWindow-1)
-	for to := o.BlockNumber; ; {
-		from := max(first, to-min(to, c.opts.LogRange-1))
-		logs, err := c.allLogs(ctx, filter, from, to)
+	if err := c.findOutflows(ctx, groups[:len(groups)/2]); err != nil {
+		return err
+	}
+	return c.findOutflows(ctx, groups[len(groups)/2:])
+}
+
+// outflowFilter matches the nonce uses of the reverts' senders, and their transfers of the reverts' tokens.
+func outflowFilter(reverts []revert) logFilter {
+	contracts, senders := []common.Address{NoncePrecompile}, make([]common.Hash, len(reverts))
+	for i, r := range reverts {
+		contracts, senders[i] = append(contracts, r.funding.token), addressWord(r.Sender)
+	}
+	slices.SortFunc(contracts, common.Address.Cmp)
+	return logFilter{Address: slices.Compact(contracts), Topics: [][]common.Hash{{TopicTransfer, TopicNonceIncremented}, distinct(senders)}}
+}
+
+// searchOutflows reads the senders' logs backwards, until each revert has an outflow or its window has ended. It overwrites open.
+func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
+	slices.SortFunc(open, func(a, b revert) int { return cmp.Compare(a.BlockNumber, b.BlockNumber) })
+	for to := uint64(math.MaxUint64); len(open) > 0; {
+		to = min(to, open[len(open)-1].BlockNumber)
+		from := max(open[0].windowStart(), to-min(to, c.logRange()-1))
+		logs, refused, err := c.logs(ctx, outflowFilter(open), from, to)
+		if refused {
+			continue
+		}
 		if err != nil {
-			return common.Hash{}, err
+			return err
 		}
-		if to == o.BlockNumber && !containsOutcome(logs, o) {
-			return common.Hash{}, errReplaced(o.BlockNumber)
+		index := newOutflowIndex(logs)
+		for _, r := range open {
+			// The logs were read by block number, so they may belong to another branch.
+			if from <= r.BlockNumber && r.BlockNumber <= to && index.blocks[r.TxHash] != r.BlockHash {
+				return errReplaced(r.BlockNumber)
+			}
+			r.Outflow = index.lastBefore(r)
 		}
-		if hash, found := lastOutflow(logs, o); found {
-			return hash, nil
-		}
-		if from == first {
-			return common.Hash{}, nil
-		}
+		open = slices.DeleteFunc(open, func(r revert) bool { return r.Outflow != common.Hash{} || from <= r.windowStart() })
 		to = from - 1
 	}
+	return nil
 }
 
-// containsOutcome reports whether logs that were read by block number come from the same branch as o.
-func containsOutcome(logs []types.Log, o *tx76.Outcome) bool {
-	return slices.ContainsFunc(logs, func(l types.Log) bool { return l.TxHash == o.TxHash && l.BlockHash == o.BlockHash })
+// outflowIndex holds the transfers and nonce uses of some senders in a range of blocks.
+type outflowIndex struct {
+	blocks    map[common.Hash]common.Hash // by transaction
+	lanes     map[common.Hash]tx76.Lane   // by the transaction that used them
+	transfers map[funding][]*types.Log    // in chain order
+	outflows  map[fundedLane][]*types.Log // the transfers outside the lane; filled on demand
 }
 
-// lastOutflow finds in the sender's logs the last transaction before o that moved money and did not use the nonce key
-// of o.
-func lastOutflow(logs []types.Log, o *tx76.Outcome) (hash common.Hash, found bool) {
-	lane := make(map[common.Hash]bool) // transactions that used the key
-	for i := range logs {
-		if use, ok := ParseNonceIncremented(&logs[i]); ok && use.NonceKey == o.NonceKey {
-			lane[logs[i].TxHash] = true
-		}
+type fundedLane struct {
+	tx76.Lane
+	funding funding
+}
+
+func newOutflowIndex(logs []types.Log) *outflowIndex {
+	x := &outflowIndex{
+		blocks: make(map[common.Hash]common.Hash), lanes: make(map[common.Hash]tx76.Lane),
+		transfers: make(map[funding][]*types.Log), outflows: make(map[fundedLane][]*types.Log),
 	}
 	for i := range logs {
 		log := &logs[i]
-		at := tx76.Outcome{BlockNumber: log.BlockNumber, TxIndex: uint64(log.TxIndex)}
-		if transfer, ok := ParseTransfer(log); ok && !transfer.Amount.IsZero() && !lane[log.TxHash] && at.Before(o) {
-			hash, found = log.TxHash, true
+		x.blocks[log.TxHash] = log.BlockHash
+		if use, ok := ParseNonceIncremented(log); ok {
+			x.lanes[log.TxHash] = tx76.Lane{Owner: use.Account, NonceKey: use.NonceKey}
+		} else if transfer, ok := ParseTransfer(log); ok && !transfer.Amount.IsZero() {
+			from := funding{transfer.From, transfer.Token}
+			x.transfers[from] = append(x.transfers[from], log)
 		}
 	}
-	return hash, found
+	return x
+}
+
+// lastBefore returns the last outflow in a revert's window, or the zero hash if the range has none.
+func (x *outflowIndex) lastBefore(r revert) common.Hash {
+	lane := fundedLane{r.Slot().Lane, r.funding}
+	outflows, known := x.outflows[lane]
+	if !known {
+		outflows = slices.DeleteFunc(slices.Clone(x.transfers[r.funding]), func(log *types.Log) bool { return x.lanes[log.TxHash] == lane.Lane })
+		x.outflows[lane] = outflows
+	}
+	earlier := sort.Search(len(outflows), func(i int) bool {
+		at := tx76.Outcome{BlockNumber: outflows[i].BlockNumber, TxIndex: uint64(outflows[i].TxIndex)}
+		return !at.Before(r.Outcome)
+	})
+	if earlier == 0 || outflows[earlier-1].BlockNumber < r.windowStart() {
+		return common.Hash{}
+	}
+	return outflows[earlier-1].TxHash
 }

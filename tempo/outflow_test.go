@@ -5,6 +5,8 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
+
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // foreignHash returns the hash of the transaction at an index of a block.
@@ -103,4 +105,80 @@ func TestOutflowOfAnotherBranchIsNotTaken(t *testing.T) {
 	})
 	_, err := c.Outcomes(t.Context(), 0, 1)
 	require.ErrorIs(t, err, ErrUnavailable)
+}
+
+// drainedPayers returns a node on which each payer moves money away before each of its reverts, one in a block, and the hashes of
+// those outflows in chain order.
+func drainedPayers(t *testing.T, payers, blocks int) (n *fakeNode, outflows []common.Hash) {
+	n = newFakeNode(t)
+	for range blocks {
+		var payments []payment
+		for i := range payers {
+			payer := common.Address{1, byte(i >> 8), byte(i)}
+			payments = append(payments, payment{from: payer, to: account(2), amount: 1, foreign: true}, payment{from: payer, to: account(2), amount: 9, reverts: true})
+		}
+		block := n.extend(payments...)
+		for i := range payers {
+			outflows = append(outflows, foreignHash(n, block.Number, 2*i))
+		}
+	}
+	return n, outflows
+}
+
+func requireOutflows(t *testing.T, c *Chain, last uint64, want []common.Hash) {
+	t.Helper()
+	outcomes, err := c.Outcomes(t.Context(), 1, last)
+	require.NoError(t, err)
+	var got []common.Hash
+	for _, o := range outcomes {
+		got = append(got, o.Outflow)
+	}
+	require.Equal(t, want, got)
+}
+
+// The follower waits for these searches, so a block with many reverts must not take one for each.
+func TestRevertsShareASearch(t *testing.T) {
+	for _, tt := range []struct{ payers, blocks, searches int }{{1, 300, 1}, {20, 10, 1}, {maxSearchSlots + 1, 1, 2}} {
+		n, want := drainedPayers(t, tt.payers, tt.blocks)
+		requireOutflows(t, n.inProcess(t, Options{}), uint64(tt.blocks), want)
+		require.Equal(t, 1+tt.searches, n.count("eth_getLogs"))
+		requireOutflows(t, n.inProcess(t, Options{LogRange: 3}), uint64(tt.blocks), want)
+	}
+}
+
+func TestSharedSearchKeepsTheWindowOfEachRevert(t *testing.T) {
+	n, want := drainedPayers(t, 1, 1)
+	revert := payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true}
+	n.extendBy(OutflowWindow - 2)
+	n.extend(revert)
+	requireOutflows(t, n.inProcess(t, Options{}), n.extend(revert).Number, []common.Hash{want[0], want[0], {}})
+}
+
+// The node returns neither the logs of all payers nor a block's receipts.
+func TestFailedSearchIsSplitByPayers(t *testing.T) {
+	n, want := drainedPayers(t, 8, 1)
+	n.fail = failing(rpcError{code: codeUnknownMethod}, "eth_getBlockReceipts")
+	requireOutflows(t, limitedFollower(t, n, 8).chain, 1, want)
+}
+
+// A transaction can call any address with the prefix of a token.
+func TestRevertsInDifferentTokensShareASearch(t *testing.T) {
+	n, want := drainedPayers(t, 1, 10)
+	for i, b := range n.canonical[2:] {
+		other := token
+		other[15] = byte(1 + i)
+		b.txs[b.outcomes[0].TxHash].Calls[0].To, want[1+i] = &other, common.Hash{}
+	}
+	requireOutflows(t, n.inProcess(t, Options{}), 10, want)
+	require.Equal(t, 2, n.count("eth_getLogs"))
+}
+
+func TestUnreadableRevertFailsNoOther(t *testing.T) {
+	n, want := drainedPayers(t, 2, 1)
+	b := n.canonical[1]
+	delete(b.txs, b.outcomes[0].TxHash)
+	got, errs := n.inProcess(t, Options{}).OutcomesAt(t.Context(), 1, b.Hash, []tx76.Slot{b.outcomes[0].Slot(), b.outcomes[1].Slot()})
+	require.ErrorIs(t, errs[0], ErrUnavailable)
+	require.NoError(t, errs[1])
+	require.Equal(t, want[1], got[1].Outflow)
 }

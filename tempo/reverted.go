@@ -3,6 +3,8 @@ package tempo
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -40,8 +42,7 @@ func paymentMemo(calls []wireCall) (memo common.Hash, ok bool) {
 }
 
 // describeReverts adds to each reverted outcome the payment that it attempted and the transaction that had drained the
-// sender's account. The receipt shows neither, because a revert discards the transfer's logs. It searches the logs of
-// each sender.
+// sender's account. The receipt shows neither, because a revert discards the transfer's logs.
 func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) error {
 	var reverted []*tx76.Outcome
 	for _, o := range outcomes {
@@ -57,6 +58,7 @@ func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) e
 	if err := c.batch(ctx, queries); err != nil {
 		return fmt.Errorf("reading reverted transactions: %w", err)
 	}
+	groups := make(map[funding][]revert)
 	for i, o := range reverted {
 		tx := wire[i]
 		if tx == nil || tx.Hash != o.TxHash {
@@ -66,11 +68,9 @@ func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) e
 		if !ok {
 			continue
 		}
-		var err error
 		o.Attempted, o.OutOfGas = memo, tx.Gas > 0 && o.GasUsed >= uint64(tx.Gas)
-		if o.Outflow, err = c.outflow(ctx, o, *tx.Calls[0].To); err != nil {
-			return fmt.Errorf("searching for the transfer that drained account %s before transaction %s: %w", o.Sender, o.TxHash, err)
-		}
+		from := funding{o.Sender, *tx.Calls[0].To}
+		groups[from] = append(groups[from], revert{o, from})
 	}
-	return nil
+	return c.findOutflows(ctx, slices.Collect(maps.Values(groups)))
 }
