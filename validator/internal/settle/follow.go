@@ -9,8 +9,8 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 )
 
-// certifiedPayment is a payment that is not in Settler.open yet.
-type certifiedPayment struct {
+// newPayment is a payment that is not in Settler.open yet.
+type newPayment struct {
 	tx       *fastpay.Tx
 	deadline uint64
 }
@@ -24,7 +24,7 @@ type endedPayment struct {
 // follow applies the Board's changes and returns the payments that are newly open or can be retried. It updates the open
 // payments without the Board's lock, which every vote requires.
 func (s *Settler) follow() (fresh []fastpay.ID) {
-	var certified []certifiedPayment
+	var certified []newPayment
 	var ended []endedPayment
 	var resumed []fastpay.ID
 	var current load
@@ -40,7 +40,7 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 	})
 	s.closeAll(ended)
 	s.load = current
-	slices.SortStableFunc(certified, func(a, b certifiedPayment) int { return cmp.Compare(a.tx.Seq(), b.tx.Seq()) })
+	slices.SortStableFunc(certified, func(a, b newPayment) int { return cmp.Compare(a.tx.Seq(), b.tx.Seq()) })
 	fresh = slices.Grow(fresh, len(certified))
 	for _, p := range certified {
 		s.add(p)
@@ -50,12 +50,12 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 }
 
 // takeChanges returns the changes since its last call.
-func (s *Settler) takeChanges(b *fastpay.Board) (certified []certifiedPayment, ended []endedPayment) {
+func (s *Settler) takeChanges(b *fastpay.Board) (certified []newPayment, ended []endedPayment) {
 	b.Changes(s.cursor, func(i fastpay.Item) {
 		switch stage := i.Stage(); stage {
 		case fastpay.StageCertified, fastpay.StageQueuedOnchain:
 			if s.open[i.ID()] == nil {
-				certified = append(certified, certifiedPayment{tx: i.Tx()})
+				certified = append(certified, newPayment{tx: i.Tx()})
 			}
 		case fastpay.StageUnknown, fastpay.StageAccepted:
 			// If the payment is open, a later payment's QC certifies it.
@@ -105,11 +105,11 @@ func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 		return u
 	}
 	deadline, _ := b.Deadline(tx.ID())
-	return s.add(certifiedPayment{tx, deadline})
+	return s.add(newPayment{tx, deadline})
 }
 
 // add adds a payment to Settler.open, and starts its first turn.
-func (s *Settler) add(p certifiedPayment) *unsettled {
+func (s *Settler) add(p newPayment) *unsettled {
 	s.count++
 	c, _ := s.cfg.Rules.Committee(p.tx.CommitteeID()) // the Board holds no payments of unknown committees
 	u := &unsettled{tx: p.tx, order: s.count, home: p.tx.Home(c), deadline: p.deadline, turn: s.mark()}
