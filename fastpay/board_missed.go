@@ -47,8 +47,8 @@ func (b *Board) MissedSlots(l Lane) (slots []uint64) {
 	return slots
 }
 
-// SlotsWithoutOutcome returns the slots that [Board.NoteNonce] has returned for a nonce and that still lack an outcome, together
-// with those of payments that have arrived since.
+// SlotsWithoutOutcome returns a lane's slots below a nonce that have payments but no outcome. The caller must have passed
+// that nonce to [Board.NoteNonce].
 func (b *Board) SlotsWithoutOutcome(l Lane, nonce uint64) []uint64 {
 	if lane := b.lanes[l.ID()]; lane != nil {
 		return lane.withoutOutcome(nonce)

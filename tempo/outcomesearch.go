@@ -133,8 +133,8 @@ func (c *Chain) storeOutcomes(outcomes []tx76.Outcome) {
 	}
 }
 
-// describeEachRevert calls describeReverts for each reverted outcome, and replaces the outcome by the error if that
-// fails. finalized is a block that was final when the outcomes were read, or 0.
+// describeEachRevert is like describeReverts, but replaces each outcome that it cannot describe by an
+// error. finalized is a block that was final when the outcomes were read, or 0.
 func (c *Chain) describeEachRevert(ctx context.Context, outcomes []*tx76.Outcome, errs []error, finalized uint64) {
 	var reverted []*tx76.Outcome
 	var indexes []int

@@ -1,7 +1,7 @@
 // Package outcomes searches the chain for the transactions that used a lane's slots before the peer followed that lane.
 //
-// A search takes several requests, or thousands for an old slot. It therefore runs apart from the reads of nonces and balances,
-// which a payee requires for every new payer.
+// A search takes several requests, or thousands for an old slot at a node without old state. It therefore runs apart from the
+// reads of nonces and balances, which a payee requires for every new payer.
 package outcomes
 
 import (
