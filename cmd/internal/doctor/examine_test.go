@@ -35,15 +35,20 @@ type fixture struct {
 	other     net.Listener
 	stopChain func() // stops block production
 	opts      doctor.Options
+
+	otherSponsor *ecdsa.PrivateKey // edgar's, if a test runs that validator
 }
 
 // newFixture creates a fixture. change, if not nil, modifies the chain's config.
 func newFixture(t *testing.T, change func(*devchain.Config)) *fixture {
 	t.Helper()
-	sponsor := newKey(t)
+	sponsor, otherSponsor := newKey(t), newKey(t)
 	url, stop := serveChain(t, nil, func(c *devchain.Config) {
 		c.Alloc = map[common.Address]map[common.Address]*uint256.Int{
-			testnet.FeeToken: {crypto.PubkeyToAddress(sponsor.PublicKey): uint256.NewInt(sponsorBalance)},
+			testnet.FeeToken: {
+				crypto.PubkeyToAddress(sponsor.PublicKey):      uint256.NewInt(sponsorBalance),
+				crypto.PubkeyToAddress(otherSponsor.PublicKey): uint256.NewInt(sponsorBalance),
+			},
 		}
 		if change != nil {
 			change(c)
@@ -54,7 +59,7 @@ func newFixture(t *testing.T, change func(*devchain.Config)) *fixture {
 	t.Cleanup(func() { _ = other.Close() }) // a test may have closed it
 
 	w := &fixture{
-		t: t, other: other, stopChain: stop, file: testnet.NewFile(netfile.PaymentLane, time.Second),
+		t: t, other: other, otherSponsor: otherSponsor, stopChain: stop, file: testnet.NewFile(netfile.PaymentLane, time.Second),
 		opts: doctor.Options{Now: time.Now, Version: "test"},
 	}
 	w.file.Committees = []netfile.Committee{{Epoch: 1, End: uint64(time.Now().Add(30 * 24 * time.Hour).Unix())}}
@@ -101,7 +106,7 @@ func serveChain(t *testing.T, front func(http.Handler) http.Handler, change func
 	return server.URL, stop
 }
 
-// sponsorBalance is the fee token balance of dave's sponsor, in units.
+// sponsorBalance is the fee token balance of each validator's sponsor, in units.
 const sponsorBalance = 1_000_000_000
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {

@@ -88,7 +88,7 @@ func (w *fixture) dave() *process { return w.run(w.home, "test", vfs.Default) }
 func (w *fixture) edgar(chainURL, version string) *process {
 	w.t.Helper()
 	w.file.Committees[0].Members = w.members()[:1]
-	p := w.run(w.validator("edgar", chainURL, newKey(w.t)), version, vfs.Default)
+	p := w.run(w.validator("edgar", chainURL, w.otherSponsor), version, vfs.Default)
 	w.member(1).Addresses = p.peer().Self.Addresses
 	return p
 }
