@@ -32,8 +32,8 @@ type readResult struct {
 	err     error // from the node
 }
 
-// maxEagerReads is the number of reads in progress up to which a policy is read together with the lanes. Its queries are
-// wasted if the lane turns out to have no money.
+// maxEagerReads is the number of reads in progress, other than searches, up to which a policy is read together with the
+// lanes. Its queries are wasted if the lane turns out to have no money.
 const maxEagerReads = 16
 
 // retryShare leaves all but 1/retryShare of the queue of reads to new requests.
@@ -44,7 +44,7 @@ func (e *engine) keysOf(need *fastpay.NeedError) (keys []readKey) {
 	for _, lane := range need.Lanes {
 		keys = append(keys, readKey{block: e.header, lane: lane})
 	}
-	if len(keys) > 0 && len(e.parked) > maxEagerReads {
+	if len(keys) > 0 && len(e.parked)-len(e.searches.byLane) > maxEagerReads {
 		return keys
 	}
 	for _, t := range need.Transfers {

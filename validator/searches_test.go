@@ -57,3 +57,13 @@ func TestSearchIsRepeatedAfterAFailureOrAFullQueue(t *testing.T) {
 		require.Len(t, e.searches.jobs, 1)
 	}
 }
+
+func TestSearchesDoNotPostponeTheReadOfAPolicy(t *testing.T) {
+	w := newFixture(t)
+	e := w.openEngine(w.validator(w.store(vfs.NewMem())))
+	for payer := range maxEagerReads + 1 {
+		w.submitOld(e, w.tx(1+payer, 0, ""))
+	}
+	e.decide([]request{{tx: w.tx(0, 0, ""), received: time.Now()}})
+	require.Len(t, e.reads, 2, "the lane and the policy")
+}
