@@ -37,12 +37,7 @@ func (c *Client) Funds(ctx context.Context, owner, asset common.Address) (_ fast
 	if err := c.prepareFunds(ctx, owner, asset); err != nil {
 		return fastpay.Funds{}, fastpay.Block{}, err
 	}
-	turn, err := c.planner.Take(ctx)
-	if err != nil {
-		return fastpay.Funds{}, fastpay.Block{}, fmt.Errorf("reading funds: %w", err)
-	}
-	defer turn.Release()
-	funds, err := turn.Funds(ctx, owner, asset)
+	funds, err := c.planner.Funds(ctx, owner, asset)
 	return funds.Funds, funds.Block, err
 }
 

@@ -165,14 +165,11 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 func (c *Client) plan(ctx context.Context, w *accountSigner, o Order) (tx *fastpay.Tx, at fastpay.Block, err error) {
 	var env fastpay.Envelope
 	err = c.planner.Bridge(ctx, func() error {
-		turn, err := c.planner.Take(ctx)
-		if err != nil {
+		return c.planner.Do(ctx, func(turn *planner.Turn) (err error) {
+			env, err = turn.Next(ctx, o.From, o)
+			at = turn.Block()
 			return err
-		}
-		defer turn.Release()
-		env, err = turn.Next(ctx, o.From, o)
-		at = turn.Block()
-		return err
+		})
 	})
 	if err == nil {
 		err = c.checkFee(&env.Fee)
@@ -187,25 +184,24 @@ func (c *Client) plan(ctx context.Context, w *accountSigner, o Order) (tx *fastp
 // record checks a signed payment as a validator would, and records it. again means that the payment was refused after a
 // new block arrived, and must be planned again.
 func (c *Client) record(ctx context.Context, tx *fastpay.Tx, planned fastpay.Block, key *common.Hash) (again bool, err error) {
-	turn, err := c.planner.Take(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer turn.Release()
-	promise, err := turn.Decide(ctx, tx)
-	if err != nil {
-		return turn.Block() != planned && ctx.Err() == nil, err
-	}
-	if err := ctx.Err(); err != nil { // nothing above is sure to check it, and the next step cannot be undone
-		return false, err
-	}
-	if err = c.recordIntent(key, tx.ID()); err == nil {
-		err = turn.Record(promise)
-	}
-	if err != nil {
-		return false, fmt.Errorf("the payment was not sent: %w", err)
-	}
-	return false, nil
+	err = c.planner.Do(ctx, func(turn *planner.Turn) error {
+		promise, err := turn.Decide(ctx, tx)
+		again = err != nil && turn.Block() != planned
+		if err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil { // nothing above is sure to check it, and the next step cannot be undone
+			return err
+		}
+		if err = c.recordIntent(key, tx.ID()); err == nil {
+			err = turn.Record(promise)
+		}
+		if err != nil {
+			return fmt.Errorf("the payment was not sent: %w", err)
+		}
+		return nil
+	})
+	return again && ctx.Err() == nil, err
 }
 
 // commit makes recorded payments durable.

@@ -124,28 +124,24 @@ func (p *directPayer) hold(ctx context.Context, tx *fastpay.Tx, hash common.Hash
 	if p.fees.holds(tx.ID()) {
 		return nil
 	}
-	turn, err := p.c.planner.Take(ctx)
-	if err != nil {
-		return err
-	}
-	defer turn.Release()
-	free, err := p.free(ctx, turn)
-	if err != nil {
-		return err
-	}
-	if free.Lt(fee) {
-		return fmt.Errorf("its fee can be %s units, and account %s has %s that are not promised or reserved", fee.Dec(), p.c.address, free.Dec())
-	}
-	return p.fees.hold(tx, hash, *fee)
+	return p.c.planner.Do(ctx, func(turn *planner.Turn) error {
+		free, err := p.free(ctx, turn)
+		if err != nil {
+			return err
+		}
+		if free.Lt(fee) {
+			return fmt.Errorf("its fee can be %s units, and account %s has %s that are not promised or reserved", fee.Dec(), p.c.address, free.Dec())
+		}
+		return p.fees.hold(tx, hash, *fee)
+	})
 }
 
-func (p *directPayer) balance(ctx context.Context) (uint256.Int, error) {
-	turn, err := p.c.planner.Take(ctx)
-	if err != nil {
-		return uint256.Int{}, err
-	}
-	defer turn.Release()
-	return p.free(ctx, turn)
+func (p *directPayer) balance(ctx context.Context) (free uint256.Int, err error) {
+	err = p.c.planner.Do(ctx, func(turn *planner.Turn) (err error) {
+		free, err = p.free(ctx, turn)
+		return err
+	})
+	return free, err
 }
 
 // free returns the balance of the fee token that neither the account's payments nor earlier fees need.

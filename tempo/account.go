@@ -34,12 +34,12 @@ func (c *Chain) Account(ctx context.Context, block Header, token, owner common.A
 // Accounts is like [Chain.Account] for many lanes, in as few requests as the node allows. It returns an account and an
 // error for each lane. An account with an error is the zero value.
 func (c *Chain) Accounts(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
-	return c.readAccounts(ctx, block, token, lanes, c.outcomesAt)
+	return c.readAccounts(ctx, block, token, lanes, c.FindOutcomes)
 }
 
 // AccountsWithoutSearch is like [Chain.Accounts], but returns [ErrSearchRequired] for each lane that needs a search of the
 // logs. At a node without old state, that takes a query for every [Options.LogRange] blocks since the lane's last
-// transaction.
+// transaction. The account of such a lane lacks only Last, which [Chain.FindOutcomes] returns.
 func (c *Chain) AccountsWithoutSearch(ctx context.Context, block Header, token common.Address, lanes []tx76.Lane) ([]Account, []error) {
 	return c.readAccounts(ctx, block, token, lanes, c.knownOutcomes)
 }
@@ -64,9 +64,13 @@ func (c *Chain) readAccounts(ctx context.Context, block Header, token common.Add
 		accounts[i].Last, errs[i] = outcomes[j], missing[j]
 	}
 	for i, lane := range lanes {
-		if errs[i] != nil {
-			accounts[i], errs[i] = Account{}, fmt.Errorf("reading account %s at block %d: %w", lane.Owner, block.Number, errs[i])
+		if errs[i] == nil {
+			continue
 		}
+		if errs[i] != ErrSearchRequired {
+			accounts[i] = Account{}
+		}
+		errs[i] = fmt.Errorf("reading account %s at block %d: %w", lane.Owner, block.Number, errs[i])
 	}
 	return accounts, errs
 }

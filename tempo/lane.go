@@ -100,7 +100,7 @@ func (c *Chain) OutcomeAt(ctx context.Context, number uint64, hash common.Hash, 
 // outcome or an error.
 func (c *Chain) OutcomesAt(ctx context.Context, number uint64, hash common.Hash, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	finalized := c.finalized.Load()
-	outcomes, errs := c.outcomesAt(ctx, Header{Number: number, Hash: hash}, slots)
+	outcomes, errs := c.FindOutcomes(ctx, Header{Number: number, Hash: hash}, slots)
 	c.describeEachRevert(ctx, outcomes, errs, finalized)
 	for i, slot := range slots {
 		if errs[i] != nil {

@@ -45,9 +45,10 @@ func cacheable(o *tx76.Outcome) bool {
 	return !o.Partial && len(o.Transfers)+len(o.Blocked) <= maxCachedTransfers
 }
 
-// outcomesAt returns the outcomes of slots that have been used as of block. It tries the cache, the store and then the
-// node's logs. For each slot it returns either an outcome or an error.
-func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
+// FindOutcomes returns the outcomes of slots that have been used as of block. It tries the cache, the store and then the
+// node's logs. For each slot it returns either an outcome or an error. Unlike [Chain.OutcomesAt], it does not
+// determine the cause of a revert.
+func (c *Chain) FindOutcomes(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	outcomes, errs := c.knownOutcomes(ctx, block, slots)
 	missing := make(map[tx76.Slot][]int) // slot → its indexes in slots
 	search := func() {
@@ -78,7 +79,7 @@ func (c *Chain) outcomesAt(ctx context.Context, block Header, slots []tx76.Slot)
 	return outcomes, errs
 }
 
-// knownOutcomes is like outcomesAt, but returns [ErrSearchRequired] instead of searching the logs.
+// knownOutcomes is like FindOutcomes, but returns [ErrSearchRequired] instead of searching the logs.
 func (c *Chain) knownOutcomes(ctx context.Context, block Header, slots []tx76.Slot) ([]*tx76.Outcome, []error) {
 	outcomes, errs := c.cachedOutcomes(ctx, block, slots)
 	for i, slot := range slots {

@@ -20,7 +20,10 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/rpc"
+	"github.com/holiman/uint256"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 )
 
 // stalledSearches makes the peers' nodes leave each search for the logs of an account unanswered, until resume is closed.
@@ -101,4 +104,55 @@ func TestValidatorsVoteDuringASearch(t *testing.T) {
 		close(searches.resume)
 		requireStage(t, ctx, bob, slow, fastpay.StageFinalized)
 	})
+}
+
+// Alice has used her lane while an aggregator and Carol were offline. A request for Alice's balance makes each of them search for
+// that transaction. Carol pays meanwhile.
+func TestPaymentsArePlannedDuringASearch(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"olivia", "carol"} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, ctx context.Context) { planDuringASearch(t, ctx, name) })
+		})
+	}
+}
+
+func planDuringASearch(t *testing.T, ctx context.Context, name string) {
+	searches := stalledSearches{resume: make(chan struct{})}
+	v := startReady(t, ctx, 1, func(cfg *testnet.Config) { inAccounts(cfg); cfg.Aggregators, cfg.DialEmbedded = 1, searches.dial })
+	defer v.close(t)
+	alice, bob := v.manualPayer(t, "alice"), v.Peer("bob")
+	disk := v.crash(t, name)
+	v.foreign(t, ctx, alice, alice.lane().NonceKey(v.Committee()), 0, common.Address{1}, 1)
+	waitBlocks(t, ctx, bob, 4)
+	searches.account.Store(&alice.address)
+	v.restart(t, name, disk)
+
+	carol := v.Peer("carol").Client
+	order := client.Order{To: bob.Client.Address(), Asset: alice.lane().Asset, Amount: *uint256.NewInt(1_000_000)}
+	balance, plan := carol.Balance, func(ctx context.Context) error {
+		_, err := carol.Pay(ctx, order)
+		return err
+	}
+	if a := v.Peer(name).Aggregator; a != nil {
+		balance, plan = a.Relay().Funds, func(ctx context.Context) error {
+			_, _, err := a.Relay().Plan(ctx, carol.Address(), order)
+			return err
+		}
+	}
+	var slow errgroup.Group
+	var funds client.Balance
+	slow.Go(func() (err error) {
+		funds, err = balance(ctx, alice.address, order.Asset)
+		return err
+	})
+	require.Eventually(t, func() bool { return searches.count.Load() > 0 }, time.Minute, 10*time.Millisecond)
+
+	limited, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	assert.NoError(t, plan(limited))
+	waitBlocks(t, ctx, bob, 4)
+	close(searches.resume)
+	require.NoError(t, slow.Wait())
+	require.EqualValues(t, 1, funds.Nonce)
 }

@@ -91,13 +91,13 @@ func (r *Relay) planStatus(ctx context.Context, env *fastpay.Envelope) (live, su
 	if record, known, err := r.record(id); known || err != nil {
 		return !record.CameToNothing(), true, err
 	}
-	turn, err := r.planner.Take(ctx)
-	if err != nil {
-		return false, false, err
-	}
-	valid, err := turn.Stands(ctx, env)
-	at := turn.Block()
-	turn.Release()
+	var valid bool
+	var at fastpay.Block
+	err = r.planner.Do(ctx, func(turn *planner.Turn) (err error) {
+		valid, err = turn.Stands(ctx, env)
+		at = turn.Block()
+		return err
+	})
 	if err != nil {
 		return false, false, err
 	}

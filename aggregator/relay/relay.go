@@ -113,13 +113,10 @@ func (r *Relay) next(ctx context.Context, from common.Address, o planner.Order) 
 func (r *Relay) plan(ctx context.Context, from common.Address, o planner.Order) (env fastpay.Envelope, funds fastpay.Funds, err error) {
 	defer r.planner.Expect(from, o)()
 	err = r.planner.Bridge(ctx, func() error {
-		turn, err := r.planner.Take(ctx)
-		if err != nil {
+		return r.planner.Do(ctx, func(turn *planner.Turn) (err error) {
+			env, funds, err = turn.Plan(ctx, from, o)
 			return err
-		}
-		defer turn.Release()
-		env, funds, err = turn.Plan(ctx, from, o)
-		return err
+		})
 	})
 	if err != nil {
 		return env, funds, err

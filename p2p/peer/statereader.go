@@ -3,6 +3,7 @@ package peer
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/planner"
@@ -22,6 +23,8 @@ func StateReader(chain planner.Chain) planner.StateReader {
 }
 
 type batchedState struct{ chain *tempo.Chain }
+
+var _ planner.TipSearcher = batchedState{}
 
 // Read implements [planner.StateReader].
 func (s batchedState) Read(ctx context.Context, at fastpay.Block, c *fastpay.Committee, lanes []fastpay.Lane, transfers []fastpay.Transfer) (accounts []fastpay.Account, refusals []error, err error) {
@@ -49,11 +52,13 @@ func (s batchedState) accounts(ctx context.Context, at fastpay.Block, c *fastpay
 		for j, i := range indexes {
 			keys[j] = tx76.Lane{Owner: lanes[i].Sender, NonceKey: lanes[i].NonceKey(c)}
 		}
-		read, errs := s.chain.Accounts(ctx, tempo.Header(at), token, keys)
+		read, errs := s.chain.AccountsWithoutSearch(ctx, tempo.Header(at), token, keys)
 		for j, i := range indexes {
 			err := errs[j]
 			if err == nil {
 				accounts[i], err = fastpay.NewAccount(lanes[i], read[j].Balance, read[j].Nonce, read[j].Last)
+			} else if errors.Is(err, tempo.ErrSearchRequired) {
+				accounts[i], err = fastpay.Account{Balance: read[j].Balance, Nonce: read[j].Nonce}, nil
 			}
 			if err != nil {
 				return nil, err
@@ -62,6 +67,24 @@ func (s batchedState) accounts(ctx context.Context, at fastpay.Block, c *fastpay
 		}
 	}
 	return accounts, nil
+}
+
+// SearchTips implements [planner.TipSearcher].
+func (s batchedState) SearchTips(ctx context.Context, at fastpay.Block, c *fastpay.Committee, tips []planner.Tip) ([]common.Hash, []error) {
+	slots := make([]tx76.Slot, len(tips))
+	for i, tip := range tips {
+		slots[i] = tx76.Slot{Lane: tx76.Lane{Owner: tip.Lane.Sender, NonceKey: tip.Lane.NonceKey(c)}, Nonce: tip.Nonce - 1}
+	}
+	outcomes, errs := s.chain.FindOutcomes(ctx, tempo.Header(at), slots)
+	values := make([]common.Hash, len(tips))
+	for i, tip := range tips {
+		if errs[i] != nil {
+			errs[i] = fmt.Errorf("searching for the last transaction of account %s: %w", tip.Lane.Sender, errs[i])
+		} else {
+			values[i] = tip.Lane.PositionOf(outcomes[i])
+		}
+	}
+	return values, errs
 }
 
 func (s batchedState) refusals(ctx context.Context, at fastpay.Block, transfers []fastpay.Transfer) ([]error, error) {

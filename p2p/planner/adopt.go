@@ -15,6 +15,7 @@ import (
 // It adopts a payment for which a validator has voted or would vote, unless another payment holds its slot. It returns
 // the adopted payments, also with an error, which comes from ctx or the replica's store.
 func (t *Turn) Adopt(ctx context.Context, ids []fastpay.ID) (adopted []*fastpay.Tx, err error) {
+	t.yields = false // a required search must not count as a refusal
 	type candidate struct {
 		tx    *fastpay.Tx
 		votes int

@@ -14,16 +14,20 @@ import (
 // Balance returns an account's money in an asset at the pinned block, inside and outside a vault. Every view of a balance
 // is based on it.
 func (p *Planner) Balance(ctx context.Context, owner, asset common.Address) (Funds, error) {
-	defer p.Expect(owner, Order{Asset: asset})()
-	turn, err := p.Take(ctx)
-	if err != nil {
-		return Funds{}, err
-	}
-	funds, err := turn.Funds(ctx, owner, asset)
-	turn.Release() // payments need not wait for the next call of the node
+	funds, err := p.Funds(ctx, owner, asset)
 	if err == nil && p.outside.chain != nil {
 		funds.Outside, err = p.outside.at(ctx, funds.Block, holding{owner, asset})
 	}
+	return funds, err
+}
+
+// Funds is like [Planner.Balance], but does not read the amount outside a vault.
+func (p *Planner) Funds(ctx context.Context, owner, asset common.Address) (funds Funds, err error) {
+	defer p.Expect(owner, Order{Asset: asset})()
+	err = p.Do(ctx, func(t *Turn) (err error) {
+		funds, err = t.Funds(ctx, owner, asset)
+		return err
+	})
 	return funds, err
 }
 

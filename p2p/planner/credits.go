@@ -42,10 +42,5 @@ func (p *Planner) CompleteCredits(ctx context.Context, network replica.Network, 
 
 // evaluate runs [Turn.withState] in a turn of its own.
 func (p *Planner) evaluate(ctx context.Context, decide func(*fastpay.Ledger) error) error {
-	turn, err := p.Take(ctx)
-	if err != nil {
-		return err
-	}
-	defer turn.Release()
-	return turn.withState(ctx, decide)
+	return p.Do(ctx, func(t *Turn) error { return t.withState(ctx, decide) })
 }

@@ -56,16 +56,12 @@ func (e *expectations) list() []fastpay.Transfer {
 
 // readAhead returns need together with the state that expected orders lack, and those orders.
 func (t *Turn) readAhead(need *fastpay.NeedError) (all *fastpay.NeedError, orders []fastpay.Transfer) {
-	snap := t.planner.snap
 	all = &fastpay.NeedError{Lanes: slices.Clone(need.Lanes), Transfers: slices.Clone(need.Transfers)}
 	for _, order := range t.planner.expected.list() {
 		before := len(all.Lanes) + len(all.Transfers)
 		lanes, transfers := t.stateOf(order)
-		all.Lanes = extend(all.Lanes, len(need.Lanes), lanes, func(l fastpay.Lane) bool {
-			_, read := snap.Account(l.ID())
-			return read
-		})
-		all.Transfers = extend(all.Transfers, len(need.Transfers), transfers, snap.HasPolicy)
+		all.Lanes = extend(all.Lanes, len(need.Lanes), lanes, t.planner.hasRead)
+		all.Transfers = extend(all.Transfers, len(need.Transfers), transfers, t.planner.snap.HasPolicy)
 		if len(all.Lanes)+len(all.Transfers) > before {
 			orders = append(orders, order)
 		}

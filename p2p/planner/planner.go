@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -36,6 +37,7 @@ type Planner struct {
 	cfg      Config
 	exits    ExitReader
 	state    StateReader
+	tips     *tipFinder
 	outside  outsideBalances
 	expected expectations
 
@@ -53,6 +55,8 @@ type Planner struct {
 	board *fastpay.Board    // used under the replica's lock
 	snap  *fastpay.Snapshot // nil until the first turn
 	seen  time.Time         // when this process first saw snap's block
+	// partial holds the accounts that were read at snap's block without their tips. It is bounded like snap.
+	partial map[fastpay.Lane]fastpay.Account
 }
 
 // pendingBlock is a finalized block that the planner has not moved to yet.
@@ -65,11 +69,12 @@ type pendingBlock struct {
 
 // New returns a Planner that has no promises and no pinned block. See also [Planner.Err].
 func New(cfg Config) *Planner {
-	p := &Planner{cfg: cfg, turn: make(chan struct{}, 1), pinned: make(chan struct{})}
+	p := &Planner{cfg: cfg, turn: make(chan struct{}, 1), pinned: make(chan struct{}), partial: make(map[fastpay.Lane]fastpay.Account)}
 	p.selectReaders()
 	if p.state = cfg.State; p.state == nil {
 		p.state = oneByOne{cfg.Chain, p.exits}
 	}
+	p.tips = newTipFinder(p.state)
 	cfg.Replica.Read(func(b *fastpay.Board) { p.board = b })
 	return p
 }
@@ -151,6 +156,7 @@ func (p *Planner) advance() {
 		p.forget(next.step.Outcomes)
 	}
 	p.seen = next.seen
+	clear(p.partial)
 }
 
 // forget drops the promises whose slots finalized blocks have used.
@@ -179,9 +185,12 @@ func (p *Planner) forgetBelow(lane common.Hash, nonce uint64) {
 type Turn struct {
 	planner   *Planner
 	committee *fastpay.Committee
+	yields    bool   // it ends instead of searching the logs; see [Planner.Do]
+	asOf      uint64 // the newest version of the Board whose credits count
 }
 
-// Take waits until a block is pinned, and then acquires the turn. The caller must release it.
+// Take waits until a block is pinned, and then acquires the turn. The caller must release it. Prefer [Planner.Do],
+// because this turn is also held during searches of the chain's logs.
 func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 	select {
 	case <-p.pinned:
@@ -197,7 +206,7 @@ func (p *Planner) Take(ctx context.Context) (*Turn, error) {
 		return nil, ctx.Err()
 	}
 	p.advance()
-	return &Turn{p, p.cfg.Rules.CommitteeAt(p.snap.Block().Time)}, nil
+	return &Turn{planner: p, committee: p.cfg.Rules.CommitteeAt(p.snap.Block().Time), asOf: math.MaxUint64}, nil
 }
 
 // Close makes waiting and later calls of [Planner.Take] return [replica.ErrClosed]. Call it when no more blocks will be

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -64,17 +65,15 @@ func (p *Planner) Err() error {
 // withState runs decide under the replica's lock. Whenever the snapshot lacks state, it reads that from the node and
 // runs decide again. Credits that arrive meanwhile are left to the next call.
 func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error) error {
-	var ledger *fastpay.Ledger
+	asOf := t.asOf
 	for read := 0; ; {
 		var err error
 		t.planner.cfg.Replica.Read(func(b *fastpay.Board) {
-			if ledger == nil {
-				ledger = t.ledger().AsOf(b.Version())
-			}
-			err = decide(ledger)
+			asOf = min(asOf, b.Version())
+			err = decide(t.ledger().AsOf(asOf))
 		})
-		var need *fastpay.NeedError
-		if !errors.As(err, &need) {
+		need, ok := errors.AsType[*fastpay.NeedError](err)
+		if !ok {
 			return err
 		}
 		// A decision that needs more than a snapshot can hold would loop forever.
@@ -82,13 +81,51 @@ func (t *Turn) withState(ctx context.Context, decide func(*fastpay.Ledger) error
 			return fmt.Errorf("%w: more than %d lanes would have to be read: wait until incoming payments are executed", fastpay.TemporaryUnavailable, fastpay.MaxSnapshot)
 		}
 		if err := t.fill(ctx, need); err != nil {
-			return fmt.Errorf("%w: reading the chain node at block %d: %w", fastpay.TemporaryUnavailable, t.planner.snap.Block().Number, err)
+			return unreadable(t.Block(), err)
+		}
+		if tips := t.planner.complete(need.Lanes); len(tips) > 0 {
+			s := t.searchFor(tips, asOf)
+			if t.yields {
+				return s
+			}
+			if err := t.planner.tips.search(ctx, s); err != nil {
+				return unreadable(t.Block(), err)
+			}
+			t.planner.complete(need.Lanes)
 		}
 	}
 }
 
-// fill reads the missing state, and that of expected orders, into the snapshot.
+// unreadable wraps the error of a read at a block.
+func unreadable(at fastpay.Block, err error) error {
+	return fmt.Errorf("%w: reading the chain node at block %d: %w", fastpay.TemporaryUnavailable, at.Number, err)
+}
+
+// hasRead reports whether a lane has been read at the pinned block, with or without its tip. The caller holds the turn.
+func (p *Planner) hasRead(lane fastpay.Lane) bool {
+	_, whole := p.snap.Account(lane.ID())
+	_, partial := p.partial[lane]
+	return whole || partial
+}
+
+// setAccount stores an account that was read at the pinned block. The caller holds the turn.
+func (p *Planner) setAccount(lane fastpay.Lane, a fastpay.Account) {
+	if p.tips.searcher == nil || a.Tip != (common.Hash{}) {
+		p.snap.SetAccount(lane, a)
+		return
+	}
+	if len(p.partial) >= fastpay.MaxSnapshot {
+		clear(p.partial)
+	}
+	p.partial[lane] = a
+}
+
+// fill reads the missing state, and that of expected orders.
 func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
+	need = &fastpay.NeedError{Lanes: slices.DeleteFunc(slices.Clone(need.Lanes), t.planner.hasRead), Transfers: need.Transfers}
+	if len(need.Lanes)+len(need.Transfers) == 0 {
+		return nil
+	}
 	all, orders := t.readAhead(need)
 	err := t.read(ctx, all)
 	if err != nil && len(orders) > 0 && ctx.Err() == nil {
@@ -99,7 +136,7 @@ func (t *Turn) fill(ctx context.Context, need *fastpay.NeedError) error {
 	return err
 }
 
-// read reads state at the pinned block into the snapshot.
+// read reads state at the pinned block.
 func (t *Turn) read(ctx context.Context, need *fastpay.NeedError) error {
 	p := t.planner
 	accounts, refusals, err := p.state.Read(ctx, p.snap.Block(), t.committee, need.Lanes, need.Transfers)
@@ -107,7 +144,7 @@ func (t *Turn) read(ctx context.Context, need *fastpay.NeedError) error {
 		return err
 	}
 	for i, lane := range need.Lanes {
-		p.snap.SetAccount(lane, accounts[i])
+		p.setAccount(lane, accounts[i])
 		p.cfg.Replica.Read(func(*fastpay.Board) { p.forgetBelow(lane.ID(), accounts[i].Nonce) })
 	}
 	for i, transfer := range need.Transfers {
