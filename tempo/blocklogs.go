@@ -108,7 +108,7 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 	if err := f.chain.runLogQueries(ctx, append(queries, f.queriesForFinalBlocks(blocks, final, known)...)); err != nil {
 		return nil, err
 	}
-	if err := f.chain.source.completeBlocks(ctx, blocks); err != nil {
+	if err := f.chain.source.completeBlocks(ctx, f, blocks); err != nil {
 		return nil, err
 	}
 	return blocks, nil

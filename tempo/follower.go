@@ -47,8 +47,13 @@ type FollowerConfig struct {
 	Scope Scope
 
 	// Holds reports whether this peer holds payments of a lane. The follower reads a transaction's transfers only for
-	// such lanes; other outcomes are partial. If Holds is nil, every outcome is complete.
+	// such lanes; other outcomes are partial. If Holds is nil, it reads those of all lanes.
 	Holds func(tx76.Lane) bool
+
+	// OutflowWait limits the time for which a poll searches for the outflows of reverted payments; see [OutflowWindow]. If that
+	// search is too slow or fails, the outcomes that depend on it are partial, and [Chain.OutcomesAt] completes them. By default,
+	// a block is reported only after its search has succeeded.
+	OutflowWait time.Duration
 
 	// Start is the first block whose outcomes and touched accounts are reported. If it is 0 or not yet final, reporting
 	// starts after the block that is final when Run begins.

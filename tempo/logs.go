@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -82,24 +83,23 @@ func (f *logFilter) mayMatch(bloom *types.Bloom) bool {
 }
 
 // logs returns the matching logs of the blocks from..to, in order. refused reports an error that a shorter range may
-// avoid; [Chain.logRange] has then been reduced. Any error response but a rate limit counts, because nodes limit
-// range, response size and time with different codes and texts.
+// avoid; [Chain.logRange] has then been reduced.
 func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (found logList, refused bool, err error) {
 	n := c.failover.active()
-	span := to - from + 1
+	span, began := to-from+1, time.Now()
 	err = c.call(ctx, query{"eth_getLogs", []any{filter.within(from, to)}, resultFunc(found.decode)})
+	took := time.Since(began)
 	if from == to && tooManyLogs(err) {
 		err = c.logsFromReceipts(ctx, hexutil.Uint64(from), filter, found.decode, err)
 	}
 	if err != nil {
-		nodeErr, answered := errors.AsType[*nodeError](err)
-		refused = answered && from < to && !nodeErr.rateLimited() && !errors.Is(err, errUnsupported)
+		refused = from < to && c.rangeTooLong(ctx, n, err, took)
 		if refused {
 			n.logRange.Store(span / 2)
 		}
 		return nil, refused, fmt.Errorf("logs of blocks %d to %d: %w", from, to, err)
 	}
-	if span >= n.logRange.Load() {
+	if span >= n.logRange.Load() && took < c.opts.RequestTimeout/2 {
 		n.logRange.Store(min(c.opts.LogRange, span+span/4+1))
 	}
 	for i := range found {
@@ -108,6 +108,15 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 		}
 	}
 	return found, false, nil
+}
+
+// rangeTooLong reports whether a failed query for logs may succeed with a shorter range. Any error response but a rate limit counts,
+// because nodes limit range, response size and time with different codes and texts. A timeout counts if the node is still up.
+func (c *Chain) rangeTooLong(ctx context.Context, n *node, err error, took time.Duration) bool {
+	if nodeErr, answered := errors.AsType[*nodeError](err); answered {
+		return !nodeErr.rateLimited() && !errors.Is(err, errUnsupported)
+	}
+	return errors.Is(err, ErrUnreachable) && took >= c.opts.RequestTimeout && c.responds(ctx, n)
 }
 
 // logRange returns the number of blocks for one eth_getLogs call to the active node.

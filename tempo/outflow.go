@@ -19,6 +19,10 @@ import (
 // bounds the cost of a revert, and it is a constant so that all peers find the same transaction.
 const OutflowWindow = 7_200
 
+// firstOutflowRange is the number of blocks in the first step of that search. An outflow usually lies between a payment's votes and
+// its block, which are seconds apart.
+const firstOutflowRange = 64
+
 // funding is the balance from which a payment is made.
 type funding struct{ sender, token common.Address }
 
@@ -60,15 +64,19 @@ func outflowFilter(reverts []revert) logFilter {
 	return logFilter{Address: slices.Compact(contracts), Topics: [][]common.Hash{{TopicTransfer, TopicNonceIncremented}, distinct(senders)}}
 }
 
-// searchOutflows reads the senders' logs backwards, until each revert has an outflow or its window has ended. It overwrites open.
+// searchOutflows reads the senders' logs backwards, until each revert has an outflow or its window or the node's
+// history has ended. It overwrites open.
 func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 	slices.SortFunc(open, func(a, b revert) int { return cmp.Compare(a.BlockNumber, b.BlockNumber) })
-	for to := uint64(math.MaxUint64); len(open) > 0; {
+	for to, span := uint64(math.MaxUint64), uint64(firstOutflowRange); len(open) > 0; {
 		to = min(to, open[len(open)-1].BlockNumber)
-		from := max(open[0].windowStart(), to-min(to, c.logRange()-1))
+		from := max(open[0].windowStart(), to-min(to, span-1, c.logRange()-1))
 		logs, refused, err := c.logs(ctx, outflowFilter(open), from, to)
 		if refused {
 			continue
+		}
+		if IsAbsent(err) && to < open[0].BlockNumber {
+			return nil // other nodes return no logs for pruned blocks, which has the same result
 		}
 		if err != nil {
 			return err
@@ -82,7 +90,7 @@ func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 			r.Outflow = index.lastBefore(r)
 		}
 		open = slices.DeleteFunc(open, func(r revert) bool { return r.Outflow != common.Hash{} || from <= r.windowStart() })
-		to = from - 1
+		to, span = from-1, OutflowWindow
 	}
 	return nil
 }

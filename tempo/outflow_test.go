@@ -138,7 +138,7 @@ func requireOutflows(t *testing.T, c *Chain, last uint64, want []common.Hash) {
 
 // The follower waits for these searches, so a block with many reverts must not take one for each.
 func TestRevertsShareASearch(t *testing.T) {
-	for _, tt := range []struct{ payers, blocks, searches int }{{1, 300, 1}, {20, 10, 1}, {maxSearchSlots + 1, 1, 2}} {
+	for _, tt := range []struct{ payers, blocks, searches int }{{1, 300, 2}, {20, 10, 1}, {maxSearchSlots + 1, 1, 2}} {
 		n, want := drainedPayers(t, tt.payers, tt.blocks)
 		requireOutflows(t, n.inProcess(t, Options{}), uint64(tt.blocks), want)
 		require.Equal(t, 1+tt.searches, n.count("eth_getLogs"))
@@ -181,4 +181,19 @@ func TestUnreadableRevertFailsNoOther(t *testing.T) {
 	require.ErrorIs(t, errs[0], ErrUnavailable)
 	require.NoError(t, errs[1])
 	require.Equal(t, want[1], got[1].Outflow)
+}
+
+// A node that has just started from a snapshot lacks the beginning of the window.
+func TestOutflowSearchEndsAtPrunedLogs(t *testing.T) {
+	n, _ := drainedPayers(t, 2, 1)
+	n.extendBy(100)
+	first, second := common.Address{1}, common.Address{1, 0, 1}
+	n.oldest = n.extend(payment{from: second, to: account(2), amount: 1, foreign: true}).Number
+	n.extendBy(100)
+	head := n.extend(payment{from: first, to: account(2), amount: 9, reverts: true}, payment{from: second, to: account(2), amount: 9, reverts: true})
+	got, err := n.inProcess(t, Options{}).Outcomes(t.Context(), head.Number, head.Number)
+	require.NoError(t, err)
+	require.NotZero(t, got[0].Attempted)
+	require.Zero(t, got[0].Outflow)
+	require.Equal(t, foreignHash(n, n.oldest, 0), got[1].Outflow)
 }

@@ -146,12 +146,17 @@ func (c *Chain) batchIgnored(ctx context.Context, n *node, failed error) bool {
 	if socket, ok := n.calls.(*rpcConn); !ok || socket.dial == nil || !errors.Is(failed, context.DeadlineExceeded) {
 		return false
 	}
-	responses, _, err := n.send(ctx, []query{{method: "eth_chainId"}}, c.opts.RequestTimeout/5)
-	if err != nil || responses[0].err != nil {
+	if !c.responds(ctx, n) {
 		return false
 	}
 	n.growAfter.Store(c.opts.Now().Add(growthPause).Unix())
 	return true
+}
+
+// responds reports whether a node answers a trivial call promptly.
+func (c *Chain) responds(ctx context.Context, n *node) bool {
+	responses, _, err := n.send(ctx, []query{{method: "eth_chainId"}}, c.opts.RequestTimeout/5)
+	return err == nil && responses[0].err == nil
 }
 
 func decode(result json.RawMessage, into any) (err error) {

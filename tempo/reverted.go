@@ -44,6 +44,41 @@ func paymentMemo(calls []wireCall) (memo common.Hash, ok bool) {
 // describeReverts adds to each reverted outcome the payment that it attempted and the transaction that had drained the
 // sender's account. The receipt shows neither, because a revert discards the transfer's logs.
 func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) error {
+	groups, err := c.readAttempts(ctx, outcomes)
+	if err != nil {
+		return err
+	}
+	return c.findOutflows(ctx, groups)
+}
+
+// describeReverts is like [Chain.describeReverts], but observes [FollowerConfig.OutflowWait].
+func (f *Follower) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) error {
+	c := f.chain
+	if f.cfg.OutflowWait <= 0 {
+		return c.describeReverts(ctx, outcomes)
+	}
+	groups, err := c.readAttempts(ctx, outcomes)
+	if err != nil || len(groups) == 0 {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, f.cfg.OutflowWait)
+	defer cancel()
+	if err = c.findOutflows(limited, groups); err == nil {
+		return nil
+	}
+	c.opts.Logger.Debugw("reporting reverted payments without their causes", "error", err)
+	for _, r := range slices.Concat(groups...) {
+		if r.Outflow == (common.Hash{}) {
+			r.Attempted, r.OutOfGas = common.Hash{}, false
+			c.cacheOutcomes([]tx76.Outcome{*r.Outcome}, 0) // the lane's position does not depend on the cause
+			r.Partial = true
+		}
+	}
+	return ctx.Err()
+}
+
+// readAttempts adds to each reverted outcome the payment that it attempted. It returns those payments, grouped by their funding.
+func (c *Chain) readAttempts(ctx context.Context, outcomes []*tx76.Outcome) ([][]revert, error) {
 	var reverted []*tx76.Outcome
 	for _, o := range outcomes {
 		if !o.Success {
@@ -56,13 +91,13 @@ func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) e
 		queries[i] = query{"eth_getTransactionByHash", []any{o.TxHash}, &wire[i]}
 	}
 	if err := c.batch(ctx, queries); err != nil {
-		return fmt.Errorf("reading reverted transactions: %w", err)
+		return nil, fmt.Errorf("reading reverted transactions: %w", err)
 	}
 	groups := make(map[funding][]revert)
 	for i, o := range reverted {
 		tx := wire[i]
 		if tx == nil || tx.Hash != o.TxHash {
-			return fmt.Errorf("transaction %s of block %d not found on this node: %w", o.TxHash, o.BlockNumber, ErrUnavailable)
+			return nil, fmt.Errorf("transaction %s of block %d not found on this node: %w", o.TxHash, o.BlockNumber, ErrUnavailable)
 		}
 		memo, ok := paymentMemo(tx.Calls)
 		if !ok {
@@ -72,5 +107,5 @@ func (c *Chain) describeReverts(ctx context.Context, outcomes []*tx76.Outcome) e
 		from := funding{o.Sender, *tx.Calls[0].To}
 		groups[from] = append(groups[from], revert{o, from})
 	}
-	return c.findOutflows(ctx, slices.Collect(maps.Values(groups)))
+	return slices.Collect(maps.Values(groups)), nil
 }

@@ -36,7 +36,7 @@ type accountSource interface {
 	// the changes that the block's outcomeQueries cover.
 	finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery
 	// completeBlocks adds to the outcomes of new blocks the details that the logs did not provide.
-	completeBlocks(ctx context.Context, blocks []block) error
+	completeBlocks(ctx context.Context, f *Follower, blocks []block) error
 	// changedTokens returns the tokens whose transfers may have become allowed or forbidden without a policy log.
 	changedTokens(ctx context.Context, f *Follower, final Header) []common.Address
 }

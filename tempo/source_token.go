@@ -159,7 +159,7 @@ func (tokenSource) outcomeQueries(f *Follower, b *block) []logQuery {
 }
 
 // completeBlocks reads a transaction's receipt if the logs show no transfer with a memo from its sender, as after a revert.
-func (s tokenSource) completeBlocks(ctx context.Context, blocks []block) error {
+func (s tokenSource) completeBlocks(ctx context.Context, f *Follower, blocks []block) error {
 	var unread []*tx76.Outcome
 	for i := range blocks {
 		for j := range blocks[i].outcomes {
@@ -171,7 +171,7 @@ func (s tokenSource) completeBlocks(ctx context.Context, blocks []block) error {
 	if err := s.chain.readReceipts(ctx, unread); err != nil {
 		return err
 	}
-	return s.chain.describeReverts(ctx, unread)
+	return f.describeReverts(ctx, unread)
 }
 
 // nonceLogSize is the approximate length of a NonceIncremented log in JSON.

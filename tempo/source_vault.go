@@ -115,7 +115,7 @@ func (vaultSource) finalBlockQueries(*Follower, *block, *tx76.Accounts) []logQue
 
 func (vaultSource) outcomeQueries(*Follower, *block) []logQuery { return nil }
 
-func (vaultSource) completeBlocks(context.Context, []block) error { return nil }
+func (vaultSource) completeBlocks(context.Context, *Follower, []block) error { return nil }
 
 func (vaultSource) changedTokens(ctx context.Context, f *Follower, final Header) []common.Address {
 	return f.readBackings(ctx, final)

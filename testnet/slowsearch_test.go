@@ -156,3 +156,32 @@ func planDuringASearch(t *testing.T, ctx context.Context, name string) {
 	require.NoError(t, slow.Wait())
 	require.EqualValues(t, 1, funds.Nonce)
 }
+
+// Mallory drains her account, so her certified payment reverts. The peers follow the chain while they search for the cause.
+func TestPaymentsSettleDuringASearchForAnOutflow(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		searches := stalledSearches{resume: make(chan struct{})}
+		v := startReady(t, ctx, 35, func(cfg *testnet.Config) { attacked(cfg); cfg.DialEmbedded = searches.dial })
+		defer v.close(t)
+		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
+		waitBlocks(t, ctx, bob, 1)
+		searches.account.Store(&mallory.address)
+		outflow := v.foreign(t, ctx, mallory, *uint256.NewInt(77), 0, common.Address{1}, 10)
+		reverted := pay(t, ctx, v.Peer("mallory"), bob, 15)
+		requireStage(t, ctx, bob, reverted, fastpay.StageCertified)
+		require.Eventually(t, func() bool { return searches.count.Load() > 0 }, time.Minute, 10*time.Millisecond)
+
+		limited, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		requireStage(t, limited, bob, pay(t, limited, alice, bob, 1), fastpay.StageFinalized)
+		close(searches.resume)
+		for _, p := range append(v.validators(), bob) {
+			waitStage(t, ctx, p, reverted, fastpay.StageConflicted)
+			p.Replica.Read(func(b *fastpay.Board) {
+				evidence, _ := b.StageEvidence(reverted)
+				require.Equal(t, outflow, evidence.Outflow)
+			})
+		}
+	})
+}

@@ -34,10 +34,13 @@ type Follower struct {
 	prunes atomic.Bool
 }
 
+// outflowWait is how long a reverted payment may delay a block, about Tempo's block time. The replica runs longer searches.
+const outflowWait = 500 * time.Millisecond
+
 func (p *Peer) newFollower() (*Follower, error) {
 	cfg := tempo.FollowerConfig{
 		Finality: tempo.Tag(p.File.Chain.Finality), Jitter: p.Jitter("chain"),
-		Scope: tempo.Readers, NonceKeys: p.Rules.NonceKeys, Holds: p.holds,
+		Scope: tempo.Readers, NonceKeys: p.Rules.NonceKeys, Holds: p.holds, OutflowWait: outflowWait,
 	}
 	for _, a := range p.File.Assets {
 		cfg.Tokens = append(cfg.Tokens, common.Address(a.Address))

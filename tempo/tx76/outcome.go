@@ -42,7 +42,8 @@ type Outcome struct {
 	// OutOfGas is set only with Attempted. It means that the transaction used its entire gas limit.
 	OutOfGas bool
 	// Partial means that the transaction's status and transfers were not read, because this peer does not hold the
-	// lane. A partial outcome must not be used to derive a position in the lane.
+	// lane, or that the cause of its revert is not known yet. A partial outcome must not be used to derive
+	// a position in the lane.
 	Partial bool
 
 	// Transfers lists the receipt's TransferWithMemo logs whose source is the sender, in log order.
