@@ -99,7 +99,7 @@ func (c *Chain) logs(ctx context.Context, filter logFilter, from, to uint64) (fo
 		}
 		return nil, refused, fmt.Errorf("logs of blocks %d to %d: %w", from, to, err)
 	}
-	if span >= n.logRange.Load() && took < c.opts.RequestTimeout/2 {
+	if span >= n.logRange.Load() && c.leavesTime(took) {
 		n.logRange.Store(min(c.opts.LogRange, span+span/4+1))
 	}
 	for i := range found {

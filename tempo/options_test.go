@@ -18,7 +18,7 @@ import (
 
 // Every field that has a default gets it, from zero and from a negative value.
 func TestDefaults(t *testing.T) {
-	without := map[string]bool{"FirstBlock": true, "Registerer": true, "Outcomes": true, "Tokens": true, "Start": true, "Anchor": true, "Backups": true, "Heads": true, "NonceKeys": true, "Scope": true, "Holds": true, "Vault": true}
+	without := map[string]bool{"FirstBlock": true, "Registerer": true, "Outcomes": true, "Tokens": true, "Start": true, "Anchor": true, "Backups": true, "Heads": true, "NonceKeys": true, "Scope": true, "Holds": true, "OutflowWait": true, "Vault": true}
 	check := func(v any) {
 		for _, field := range reflect.VisibleFields(reflect.TypeOf(v)) {
 			if !without[field.Name] {

@@ -95,13 +95,20 @@ func (c *Chain) sendBatch(ctx context.Context, n *node, queries []query) (int, [
 	size := int(n.batch.Load())
 	for {
 		queries = queries[:min(len(queries), size)]
+		began := time.Now()
 		responses, body, failed := n.send(ctx, queries, c.opts.RequestTimeout)
-		if len(queries) > 1 && (failed == nil && batchRejected(ctx, responses) || c.batchIgnored(ctx, n, failed)) {
+		overdue := len(queries) > 1 && errors.Is(failed, context.DeadlineExceeded) && ctx.Err() == nil && c.responds(ctx, n)
+		switch {
+		case overdue && n.hidesBatchErrors():
+			n.growAfter.Store(c.opts.Now().Add(growthPause).Unix())
+			fallthrough
+		case len(queries) > 1 && failed == nil && batchRejected(ctx, responses):
 			size = len(queries) / 2
 			n.batch.Store(int32(size))
 			continue
-		}
-		if failed == nil && len(queries) == size && size < maxBatch && c.opts.Now().Unix() >= n.growAfter.Load() {
+		case overdue: // the caller retries, possibly at a backup
+			n.batch.Store(int32(size / 2))
+		case failed == nil && len(queries) == size && size < maxBatch && c.leavesTime(time.Since(began)) && c.opts.Now().Unix() >= n.growAfter.Load():
 			n.batch.Store(int32(size) + 1)
 		}
 		errs := make([]error, len(queries))
@@ -140,18 +147,15 @@ func batchRejected(ctx context.Context, responses []response) bool {
 // growthPause is the time for which batches do not grow after one was ignored, because each such batch costs a timeout.
 const growthPause = time.Hour
 
-// batchIgnored reports whether a batch has timed out on a WebSocket that still answers a single call. A node's error for
+// hidesBatchErrors reports whether a refused batch appears as a timeout, as it does on a WebSocket. A node's error for
 // a whole batch has no id, and go-ethereum's client discards it.
-func (c *Chain) batchIgnored(ctx context.Context, n *node, failed error) bool {
-	if socket, ok := n.calls.(*rpcConn); !ok || socket.dial == nil || !errors.Is(failed, context.DeadlineExceeded) {
-		return false
-	}
-	if !c.responds(ctx, n) {
-		return false
-	}
-	n.growAfter.Store(c.opts.Now().Add(growthPause).Unix())
-	return true
+func (n *node) hidesBatchErrors() bool {
+	socket, ok := n.calls.(*rpcConn)
+	return ok && socket.dial != nil
 }
+
+// leavesTime reports whether a request was so quick that a larger one is unlikely to time out.
+func (c *Chain) leavesTime(took time.Duration) bool { return took < c.opts.RequestTimeout/2 }
 
 // responds reports whether a node answers a trivial call promptly.
 func (c *Chain) responds(ctx context.Context, n *node) bool {

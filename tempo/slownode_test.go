@@ -16,20 +16,20 @@ import (
 	"github.com/allegro-p2p/allegro/internal/wake"
 )
 
-// slowScan is a node that takes 2 ms for each block in the range of a query for logs, and refuses none.
-type slowScan struct {
+// slowNode is a node that takes 2 ms for each block in the range of a query for logs and 80 ms for a receipt, and refuses nothing.
+type slowNode struct {
 	node      http.Handler
 	hangs     bool // on every request
 	abandoned int  // requests
 }
 
-func (s *slowScan) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return nil, err
 	}
 	var call struct{ Params [1]logFilter }
-	var delay time.Duration
+	delay := time.Duration(bytes.Count(body, []byte("eth_getTransactionReceipt"))) * 80 * time.Millisecond
 	if filter := &call.Params[0]; s.hangs {
 		delay = time.Hour
 	} else if json.Unmarshal(body, &call) == nil && filter.FromBlock != nil {
@@ -43,7 +43,7 @@ func (s *slowScan) RoundTrip(r *http.Request) (*http.Response, error) {
 	return handlerTransport{s.node}.RoundTrip(r)
 }
 
-func (s *slowScan) connect(t *testing.T, n *fakeNode) *Chain {
+func (s *slowNode) connect(t *testing.T, n *fakeNode) *Chain {
 	s.node = n.server
 	slow := connectedNode(rpc.DialInProc(n.server))
 	slow.calls = newHTTPTransport("http://"+inProcess, s)
@@ -54,7 +54,7 @@ func (s *slowScan) connect(t *testing.T, n *fakeNode) *Chain {
 
 func TestLogRangeShrinksAfterATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, scan := newFakeNode(t), new(slowScan)
+		n, scan := newFakeNode(t), new(slowNode)
 		n.extendBy(20_000)
 		last := n.extend(paymentsFrom(account(1), 1)...).Number
 		got, err := scan.connect(t, n).Outcomes(t.Context(), 1, last)
@@ -64,12 +64,28 @@ func TestLogRangeShrinksAfterATimeout(t *testing.T) {
 	})
 }
 
-func TestLogRangeOutlastsAnOutage(t *testing.T) {
+func TestBatchShrinksAfterATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := (&slowScan{hangs: true}).connect(t, newFakeNode(t))
+		n, _ := drainedPayers(t, 1_000, 1)
+		f, err := NewFollower(new(slowNode).connect(t, n), FollowerConfig{})
+		require.NoError(t, err)
+		_, err = f.poll(t.Context(), rpcHeader{})
+		require.ErrorIs(t, err, ErrUnreachable)
+		update, err := f.poll(t.Context(), rpcHeader{})
+		require.NoError(t, err)
+		require.Len(t, update.Outcomes, 1_000)
+	})
+}
+
+func TestLimitsOutlastAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := (&slowNode{hangs: true}).connect(t, newFakeNode(t))
 		_, err := c.Outcomes(t.Context(), 1, 100)
 		require.ErrorIs(t, err, ErrUnreachable)
 		require.EqualValues(t, defaultLogRange, c.logRange())
+		_, err = c.headersByTag(t.Context(), Latest, Finalized)
+		require.ErrorIs(t, err, ErrUnreachable)
+		require.EqualValues(t, maxBatch, c.failover.active().batch.Load())
 	})
 }
 
@@ -85,7 +101,7 @@ func TestFollowerLeavesASlowSearchToItsCaller(t *testing.T) {
 				payment{from: account(1), to: account(2), amount: 9, reverts: true},
 			)
 			n.finalize(head.Number)
-			c := new(slowScan).connect(t, n)
+			c := new(slowNode).connect(t, n)
 			f, err := NewFollower(c, FollowerConfig{Start: head.Number, OutflowWait: wait})
 			require.NoError(t, err)
 			update, err := f.poll(t.Context(), rpcHeader{})
