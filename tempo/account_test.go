@@ -123,7 +123,7 @@ func TestAccountWithoutLogs(t *testing.T) {
 	c := n.inProcess(t, Options{FirstBlock: 5})
 	_, err := c.Account(t.Context(), n.head(), token, account(1), laneKey)
 	require.ErrorIs(t, err, ErrUnavailable)
-	require.ErrorContains(t, err, "from 5 on")
+	require.ErrorContains(t, err, "no log of it from block 5 on")
 }
 
 // A cached outcome from an abandoned branch is never returned for the new branch, even after that becomes final.

@@ -32,6 +32,7 @@ type Chain struct {
 	backings  *lru.Cache[backingKey, Backing]
 	recent    *recentAccounts
 	pruned    *lru.Cache[tx76.Slot, prunedOutcome]
+	progress  searchProgress
 	finalized atomic.Uint64 // highest block number seen with the finalized tag
 	height    atomic.Uint64 // highest block number seen with any tag
 	closed    atomic.Bool
@@ -79,6 +80,7 @@ func newChain(all []*node, opts Options) *Chain {
 		backings: newCache[backingKey, Backing](maxBackings),
 		recent:   &recentAccounts{recent: newCache[common.Address, struct{}](maxRecentAccounts)},
 		pruned:   newCache[tx76.Slot, prunedOutcome](maxPrunedOutcomes),
+		progress: searchProgress{newCache[tx76.Slot, uint64](maxSearchProgress)},
 	}
 	for _, n := range all {
 		n.logRange.Store(opts.LogRange)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -53,6 +54,9 @@ func (c *Chain) FindOutcomes(ctx context.Context, block Header, slots []tx76.Slo
 	missing := make(map[tx76.Slot][]int) // slot → its indexes in slots
 	search := func() {
 		found, err := c.searchOutcomes(ctx, block, missing)
+		if errors.Is(err, ErrPruned) || errors.Is(err, errNoLog) {
+			c.progress.forget(notFound(missing, found)) // the node may have omitted a log
+		}
 		for slot, indexes := range missing {
 			for _, i := range indexes {
 				if outcomes[i] = found[slot]; outcomes[i] == nil {
@@ -188,22 +192,39 @@ func (c *Chain) cachedOutcomes(ctx context.Context, block Header, slots []tx76.S
 	return outcomes, errs
 }
 
+var errNoLog = errors.New("the nonce has been used, but there is no log of it")
+
+// notFound yields the slots that found lacks at the time of the iteration.
+func notFound(slots map[tx76.Slot][]int, found map[tx76.Slot]*tx76.Outcome) iter.Seq[tx76.Slot] {
+	return func(yield func(tx76.Slot) bool) {
+		for slot := range slots {
+			if found[slot] == nil && !yield(slot) {
+				return
+			}
+		}
+	}
+}
+
 // searchOutcomes searches the logs backwards from block for the outcomes of slots. The range of each request grows, or
 // shrinks if the node rejects it. After as many requests as there are missing slots, it bounds those and skips the blocks in
-// between. The error explains why some outcomes were not found.
+// between. It also skips the blocks that earlier searches have covered. The error explains why some outcomes were not found.
 func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76.Slot][]int) (map[tx76.Slot]*tx76.Outcome, error) {
 	finalized := c.finalized.Load()
 	found := make(map[tx76.Slot]*tx76.Outcome, len(slots))
+	missing := notFound(slots, found)
 	first := min(c.opts.FirstBlock, block.Number)
 	window := uint64(firstWindow)
 	var bounds []slotBound
 	for to, steps := block.Number, 0; ; {
+		if to = c.progress.resume(missing, to); steps > 0 && block.Number <= finalized {
+			c.progress.advance(missing, to)
+		}
 		from := first
 		window = min(window, c.logRange())
 		if to-first >= window {
 			from = to - window + 1
 		}
-		logs, refused, err := c.logs(ctx, c.missingSlotsFilter(slots, found), from, to)
+		logs, refused, err := c.logs(ctx, c.slotsFilter(missing), from, to)
 		if refused {
 			continue
 		}
@@ -230,14 +251,12 @@ func (c *Chain) searchOutcomes(ctx context.Context, block Header, slots map[tx76
 			return found, err
 		}
 		if from == first {
-			return found, fmt.Errorf("the nonce has been used, but no block from %d on has a log of it: %w", first, ErrUnavailable)
+			return found, fmt.Errorf("%w from block %d on: %w", errNoLog, first, ErrUnavailable)
 		}
 		to, window = from-1, window*windowGrowth
 		if steps++; bounds == nil && steps >= len(slots)-len(found) {
-			for slot := range slots {
-				if found[slot] == nil {
-					bounds = append(bounds, slotBound{slot, first, to})
-				}
+			for slot := range missing {
+				bounds = append(bounds, slotBound{slot, first, to})
 			}
 			c.boundSlots(ctx, bounds)
 		}
@@ -263,15 +282,12 @@ func (c *Chain) orPruned(ctx context.Context, number uint64, err error) error {
 	return err
 }
 
-// missingSlotsFilter returns a filter for the slots that have not been found. It also matches other slots of the same
-// accounts.
-func (c *Chain) missingSlotsFilter(slots map[tx76.Slot][]int, found map[tx76.Slot]*tx76.Outcome) logFilter {
+// slotsFilter returns a filter for slots. It also matches other slots of the same accounts.
+func (c *Chain) slotsFilter(slots iter.Seq[tx76.Slot]) logFilter {
 	var owners, keys []common.Hash
 	for slot := range slots {
-		if found[slot] == nil {
-			owners = append(owners, addressWord(slot.Owner))
-			keys = append(keys, slot.NonceKey.Bytes32())
-		}
+		owners = append(owners, addressWord(slot.Owner))
+		keys = append(keys, slot.NonceKey.Bytes32())
 	}
 	return c.source.outcomeFilter(distinct(owners), distinct(keys))
 }
