@@ -9,9 +9,12 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
 )
 
@@ -107,6 +110,49 @@ func TestApprovalsOutlastTheirLogs(t *testing.T) {
 		v.approve(t, ctx, p, v.validators()[:3])
 		waitBlocks(t, ctx, v.Peer("dave"), 2*kept)
 		v.net.Heal()
+		book := v.Peer("grace").Validator.Successions()
+		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
+	})
+}
+
+// rationedMemos is a node whose rate limit allows the logs of 15,000 blocks between two errors.
+type rationedMemos struct {
+	*tempo.Chain
+	used uint64
+}
+
+func (n *rationedMemos) Memos(ctx context.Context, token, account common.Address, from, to uint64) ([]tempo.Memo, error) {
+	if n.used += to - from + 1; n.used > 15_000 {
+		n.used = 0
+		return nil, tempo.ErrUnreachable
+	}
+	return n.Chain.Memos(ctx, token, account, from, to)
+}
+
+// A validator does not vote until it has read the approvals that it has missed, so an error must not restart that read.
+func TestApprovalsAreReadDespiteARateLimit(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 73, func(cfg *testnet.Config) {
+			quickEpochs(cfg)
+			cfg.EditValidator = func(_ string, c *validator.Config) { c.Chain = &rationedMemos{Chain: c.Chain.(*tempo.Chain)} }
+		})
+		defer v.close(t)
+		disks := map[string]*vfs.MemFS{"grace": v.crash(t, "grace")}
+		p := v.propose(t, "dave", uint64(time.Now().Unix())+100_000, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+		waitBlocks(t, ctx, v.Peer("dave"), 5)
+		disks["dave"] = v.crash(t, "dave") // he has the proposal
+		for _, peer := range v.Peers {
+			require.NoError(t, peer.Stop())
+		}
+		for range 16_000 {
+			_, err := v.Chain.Mine()
+			require.NoError(t, err)
+		}
+		for name, disk := range disks {
+			v.restart(t, name, disk)
+		}
 		book := v.Peer("grace").Validator.Successions()
 		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
 	})

@@ -28,8 +28,9 @@ type election struct {
 	saved     uint64            // the value of read in the store
 	seen      uint64            // the finalized block of the last update
 	signed    common.Hash       // the proposal for which this validator has signed a succession vote
-	// unapplied holds the approvals that wait for a proposal. The node may prune their logs before it arrives.
+	// unapplied holds the approvals that wait for the end of a scan or for a proposal. The node may prune their logs meanwhile.
 	unapplied []tempo.Memo
+	next      uint64 // the block at which an interrupted scan continues
 }
 
 // electionRecord is the stored form of an election.
@@ -53,6 +54,7 @@ func newElection(cfg *Config, caps *capabilities, store *journal) (*election, er
 func (e *election) begin() error {
 	last := e.book.Last()
 	e.committee, e.election, e.read, e.saved, e.signed, e.unapplied = common.Hash{}, nil, 0, 0, common.Hash{}, nil
+	e.next = 0
 	key := e.cfg.Signer.Key()
 	if _, member := last.Index(key[:]); !member {
 		return nil
@@ -102,7 +104,7 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 		case e.read == 0 && attempt > maxHistory && !errors.Is(err, tempo.ErrUnreachable) && !errors.Is(err, errNoProposal):
 			logger.Errorw("the chain node lacks the logs since the start of this epoch: earlier approvals are skipped, and this validator relies on the other validators' succession votes",
 				"block", u.Finalized.Number, "error", err)
-			e.read = u.Finalized.Number
+			e.read, e.unapplied = u.Finalized.Number, nil
 		case attempt == 1:
 			logger.Warnw("reading the operators' approvals failed: this validator votes on the state of an older block until it succeeds",
 				"block", u.Finalized.Number, "error", err)
@@ -134,11 +136,8 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 		}
 		return e.save(false)
 	}
-	if len(e.unapplied) == 0 {
-		var err error
-		if e.unapplied, err = e.unread(ctx, address, u.Finalized); err != nil {
-			return err
-		}
+	if err := e.scan(ctx, address, u.Finalized); err != nil {
+		return err
 	}
 	changed := false
 	for memos := e.unapplied; len(memos) > 0; e.unapplied = memos {
@@ -171,15 +170,27 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	return nil
 }
 
-// unread returns the transfers to the approval account after the last block that was read, up to final.
-func (e *election) unread(ctx context.Context, address common.Address, final tempo.Header) (_ []tempo.Memo, err error) {
-	from := e.read + 1
-	if e.read == 0 {
-		if from, err = e.firstBlockAt(ctx, e.book.Last().Start(), final); err != nil {
-			return nil, err
+// scanStep is the largest number of blocks that a scan reads again after an error.
+const scanStep = 10_000
+
+// scan adds to e.unapplied the transfers to the approval account after the last block that was read, up to final.
+func (e *election) scan(ctx context.Context, address common.Address, final tempo.Header) (err error) {
+	if e.read > 0 {
+		e.next = max(e.next, e.read+1)
+	} else if e.next == 0 {
+		if e.next, err = e.firstBlockAt(ctx, e.book.Last().Start(), final); err != nil {
+			return err
 		}
 	}
-	return e.caps.memos.Memos(ctx, common.Address(e.book.Network().Fees.FeeToken), address, from, final.Number)
+	for e.next <= final.Number {
+		last := min(e.next+scanStep-1, final.Number)
+		memos, err := e.caps.memos.Memos(ctx, common.Address(e.book.Network().Fees.FeeToken), address, e.next, last)
+		if err != nil {
+			return err
+		}
+		e.unapplied, e.next = append(e.unapplied, memos...), last+1
+	}
+	return nil
 }
 
 // save stores the election. A choice must be synced before it is announced.
