@@ -23,8 +23,8 @@ type node struct {
 	calls transport // carries requests
 	heads *rpcConn  // carries the head subscription; may be the same as calls
 
-	// batch estimates how many calls the node accepts in one request. It is halved when the node rejects a batch or is too slow for it, and
-	// grows when it answers one promptly.
+	// batch estimates how many calls the node accepts in one request. It is halved when the node rejects a batch or is
+	// too slow for it, and grows when it answers one promptly.
 	batch atomic.Int32
 	// growAfter is the Unix time before which batch does not grow.
 	growAfter atomic.Int64

@@ -223,6 +223,6 @@ var nodes = []mutant{
 	behavior("backup-return", "4: a validator returns to its own node", failover.first("prefer", "if next == 0 { return }")),
 	behavior("backup-chain", "4: a node of another chain is not used", failover.never("checkIdentity", "is != s.chain")),
 	behavior("pruned-position", "4: a position is not guessed if the node has pruned it",
-		file("tempo/outcomesearch.go").before("outcomesAt", "c.markPruned(slot)",
+		file("tempo/outcomesearch.go").before("FindOutcomes", "c.markPruned(slot)",
 			"for _, i := range indexes { outcomes[i], errs[i] = &tx76.Outcome{Sender: slot.Owner, NonceKey: slot.NonceKey, Nonce: slot.Nonce, Success: true}, nil }; continue")),
 }
