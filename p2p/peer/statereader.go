@@ -10,6 +10,7 @@ import (
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -80,9 +81,10 @@ func (s batchedState) SearchTips(ctx context.Context, at fastpay.Block, c *fastp
 	for i, tip := range tips {
 		if errs[i] != nil {
 			errs[i] = fmt.Errorf("searching for the last transaction of account %s: %w", tip.Lane.Sender, errs[i])
-		} else {
-			values[i] = tip.Lane.PositionOf(outcomes[i])
+			continue
 		}
+		account, err := fastpay.NewAccount(tip.Lane, uint256.Int{}, tip.Nonce, outcomes[i])
+		values[i], errs[i] = account.Tip, err
 	}
 	return values, errs
 }

@@ -139,11 +139,21 @@ func (f *tipFinder) searchInLine(ctx context.Context, s *searchError) error {
 
 // search caches the tips of s. It returns the first error for a needed one.
 func (f *tipFinder) search(ctx context.Context, s *searchError) error {
+	ahead := f.missing(s.ahead)
+	err := f.searchWith(ctx, s, ahead)
+	if err != nil && len(ahead) > 0 && ctx.Err() == nil {
+		return f.searchWith(ctx, s, nil) // another caller's lane may have caused the error
+	}
+	return err
+}
+
+// searchWith makes one search for the needed tips of s and some others.
+func (f *tipFinder) searchWith(ctx context.Context, s *searchError, others []Tip) error {
 	needed := f.missing(s.needed)
 	if len(needed) == 0 {
 		return nil
 	}
-	tips := slices.Concat(needed, f.missing(s.ahead))
+	tips := slices.Concat(needed, others)
 	values, errs := f.searcher.SearchTips(ctx, s.at, s.committee, tips)
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -19,6 +19,7 @@ type searchNode struct {
 	reads    int
 	searches []int // the number of tips in each
 	lost     common.Address
+	maxTips  int // a larger search fails; 0 means no limit
 	onSearch func(context.Context)
 }
 
@@ -41,7 +42,7 @@ func (n *searchNode) SearchTips(ctx context.Context, _ fastpay.Block, _ *fastpay
 	n.onSearch(ctx)
 	for _, tip := range tips {
 		err := ctx.Err()
-		if tip.Lane.Sender == n.lost {
+		if tip.Lane.Sender == n.lost || n.maxTips > 0 && len(tips) > n.maxTips {
 			err = errLost
 		}
 		values, errs = append(values, common.Hash{byte(tip.Nonce)}), append(errs, err)
@@ -134,6 +135,14 @@ func TestCallersShareASearch(t *testing.T) {
 		require.ErrorIs(t, err, fastpay.TemporaryUnavailable)
 		require.ErrorIs(t, err, errLost)
 	})
+}
+
+func TestFailedSharedSearchIsRepeatedAlone(t *testing.T) {
+	w, node := searching(t)
+	node.maxTips = 1
+	defer w.Expect(common.Address{1}, Order{Asset: asset})()
+	require.Equal(t, common.Hash{1}, w.nextOfAlice(t).Prev)
+	require.Equal(t, []int{2, 1}, node.searches)
 }
 
 func TestCanceledSearchFailsOnlyItsCaller(t *testing.T) {
