@@ -32,9 +32,10 @@ type Chain struct {
 	backings  *lru.Cache[backingKey, Backing]
 	recent    *recentAccounts
 	pruned    *lru.Cache[tx76.Slot, prunedOutcome]
-	progress  searchProgress
-	finalized atomic.Uint64 // highest block number seen with the finalized tag
-	height    atomic.Uint64 // highest block number seen with any tag
+	progress  searchProgress[tx76.Slot] // of searches for outcomes
+	outflows  searchProgress[revertKey] // of searches for outflows
+	finalized atomic.Uint64             // highest block number seen with the finalized tag
+	height    atomic.Uint64             // highest block number seen with any tag
 	closed    atomic.Bool
 }
 
@@ -80,7 +81,8 @@ func newChain(all []*node, opts Options) *Chain {
 		backings: newCache[backingKey, Backing](maxBackings),
 		recent:   &recentAccounts{recent: newCache[common.Address, struct{}](maxRecentAccounts)},
 		pruned:   newCache[tx76.Slot, prunedOutcome](maxPrunedOutcomes),
-		progress: searchProgress{newCache[tx76.Slot, uint64](maxSearchProgress)},
+		progress: searchProgress[tx76.Slot]{newCache[tx76.Slot, uint64](maxSearchProgress)},
+		outflows: searchProgress[revertKey]{newCache[revertKey, uint64](maxSearchProgress)},
 	}
 	for _, n := range all {
 		n.logRange.Store(opts.LogRange)

@@ -311,6 +311,7 @@ func wireOf(b *fakeBlock) *wireHeader {
 	header := &wireHeader{
 		Number: (*hexutil.Uint64)(&b.Number), Hash: &b.Hash,
 		ParentHash: &b.Parent, Timestamp: (*hexutil.Uint64)(&b.Time),
+		Transactions: slices.SortedFunc(maps.Keys(b.receipts), common.Hash.Cmp),
 	}
 	for _, log := range b.logs {
 		header.LogsBloom.Add(log.Address[:])

@@ -72,10 +72,15 @@ func tooManyLogs(err error) bool {
 	return stated && !e.rateLimited() && e.mentions("results", "response size", "too many logs", "logs matched", "logs returned")
 }
 
+// pruned reports whether the error states that the node has deleted the data.
+func (e *nodeError) pruned() bool {
+	return e.code == codePruned || e.code != codeUnknownMethod && e.mentions("prun")
+}
+
 // IsAbsent reports whether an error states that the node does not have a block or its data. Other cases of
 // [ErrUnavailable] are failures of the node, and say nothing about the data that it keeps.
 func IsAbsent(err error) bool {
 	e, stated := errors.AsType[*nodeError](err)
 	return errors.Is(err, ErrUnavailable) &&
-		(!stated || e.code == codePruned || e.code != codeUnknownMethod && e.mentions("prun", "not found", "missing trie node", "unknown block"))
+		(!stated || e.pruned() || e.code != codeUnknownMethod && e.mentions("not found", "missing trie node", "unknown block"))
 }

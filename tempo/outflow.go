@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"sort"
@@ -16,10 +17,10 @@ import (
 
 // OutflowWindow is the number of blocks, up to and including that of a reverted payment, that are searched for the
 // transaction that drained the payer's account. It is an hour of Tempo's blocks, the default lifetime of a payment. It
-// bounds the cost of a revert, and it is a constant so that all peers find the same transaction.
+// bounds the cost of a revert, and it is a constant so that all peers whose nodes keep these logs find the same transaction.
 const OutflowWindow = 7_200
 
-// firstOutflowRange is the number of blocks in the first step of that search. An outflow usually lies between a payment's votes and
+// firstOutflowRange is the number of those blocks that are searched first. An outflow usually lies between a payment's votes and
 // its block, which are seconds apart.
 const firstOutflowRange = 64
 
@@ -34,6 +35,27 @@ type revert struct {
 
 // windowStart returns the first block of the revert's [OutflowWindow].
 func (r revert) windowStart() uint64 { return r.BlockNumber - min(r.BlockNumber, OutflowWindow-1) }
+
+// rangeStart returns the first block of the revert's search range that ends at a block.
+func (r revert) rangeStart(to uint64) uint64 {
+	if recent := r.BlockNumber - min(r.BlockNumber, firstOutflowRange-1); to >= recent {
+		return recent
+	}
+	return r.windowStart()
+}
+
+// revertKey identifies a revert on one branch of the chain.
+type revertKey struct{ block, tx common.Hash }
+
+func revertKeys(reverts []revert) iter.Seq[revertKey] {
+	return func(yield func(revertKey) bool) {
+		for _, r := range reverts {
+			if !yield(revertKey{r.BlockHash, r.TxHash}) {
+				return
+			}
+		}
+	}
+}
 
 // findOutflows sets the Outflow of reverts: the last earlier transaction, within [OutflowWindow], that moved the token out of the
 // sender's account without using the payment's nonce key. The reverts of a group have the same funding. Many groups share one
@@ -65,18 +87,18 @@ func outflowFilter(reverts []revert) logFilter {
 }
 
 // searchOutflows reads the senders' logs backwards, until each revert has an outflow or its window or the node's
-// history has ended. It overwrites open.
+// history has ended. It skips the blocks that earlier searches have ruled out, and overwrites open.
 func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 	slices.SortFunc(open, func(a, b revert) int { return cmp.Compare(a.BlockNumber, b.BlockNumber) })
-	for to, span := uint64(math.MaxUint64), uint64(firstOutflowRange); len(open) > 0; {
-		to = min(to, open[len(open)-1].BlockNumber)
-		from := max(open[0].windowStart(), to-min(to, span-1, c.logRange()-1))
+	for to := uint64(math.MaxUint64); len(open) > 0; {
+		to = c.outflows.resume(revertKeys(open), min(to, open[len(open)-1].BlockNumber))
+		from := max(open[0].rangeStart(to), to-min(to, c.logRange()-1))
 		logs, refused, err := c.logs(ctx, outflowFilter(open), from, to)
 		if refused {
 			continue
 		}
-		if IsAbsent(err) && to < open[0].BlockNumber {
-			return nil // other nodes return no logs for pruned blocks, which has the same result
+		if err != nil && to < open[0].BlockNumber {
+			return c.unlessPruned(ctx, to, err) // other nodes return no logs for pruned blocks, which has the same result
 		}
 		if err != nil {
 			return err
@@ -90,7 +112,8 @@ func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 			r.Outflow = index.lastBefore(r)
 		}
 		open = slices.DeleteFunc(open, func(r revert) bool { return r.Outflow != common.Hash{} || from <= r.windowStart() })
-		to, span = from-1, OutflowWindow
+		to = from - 1
+		c.outflows.advance(revertKeys(open), to)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func requireOutflows(t *testing.T, c *Chain, last uint64, want []common.Hash) {
 
 // The follower waits for these searches, so a block with many reverts must not take one for each.
 func TestRevertsShareASearch(t *testing.T) {
-	for _, tt := range []struct{ payers, blocks, searches int }{{1, 300, 2}, {20, 10, 1}, {maxSearchSlots + 1, 1, 2}} {
+	for _, tt := range []struct{ payers, blocks, searches int }{{1, 300, 1}, {20, 10, 1}, {maxSearchSlots + 1, 1, 2}} {
 		n, want := drainedPayers(t, tt.payers, tt.blocks)
 		requireOutflows(t, n.inProcess(t, Options{}), uint64(tt.blocks), want)
 		require.Equal(t, 1+tt.searches, n.count("eth_getLogs"))
@@ -196,4 +196,76 @@ func TestOutflowSearchEndsAtPrunedLogs(t *testing.T) {
 	require.NotZero(t, got[0].Attempted)
 	require.Zero(t, got[0].Outflow)
 	require.Equal(t, foreignHash(n, n.oldest, 0), got[1].Outflow)
+}
+
+// lateRevert returns a node whose head has a revert, and the outflow, which is 1,000 blocks older.
+func lateRevert(t *testing.T) (*fakeNode, common.Hash) {
+	n, outflows := drainedPayers(t, 1, 1)
+	n.extendBy(999)
+	n.extend(payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true})
+	return n, outflows[0]
+}
+
+func TestMissingBlockDoesNotEndAnOutflowSearch(t *testing.T) {
+	n, want := lateRevert(t)
+	c, head := n.inProcess(t, Options{}), n.head().Number
+	n.fail = func(method string) error {
+		if method == "eth_getLogs" && n.calls[method] > 2 {
+			return rpcError{code: -32000, message: "header not found"}
+		}
+		return nil
+	}
+	_, err := c.Outcomes(t.Context(), head, head)
+	require.ErrorIs(t, err, ErrUnavailable)
+
+	n.script(func() { n.fail = nil })
+	got, err := c.Outcomes(t.Context(), head, head)
+	require.NoError(t, err)
+	require.Equal(t, want, got[0].Outflow)
+}
+
+// The node's error does not mention pruning, but it has no receipts for those blocks.
+func TestOutflowSearchEndsAtMissingReceipts(t *testing.T) {
+	n, _ := drainedPayers(t, 1, 1)
+	n.extendBy(100)
+	head := n.extend(payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true}).Number
+	n.fail = func(method string) error {
+		if n.calls["eth_getLogs"] > 2 && method != "eth_getBlockByNumber" {
+			return rpcError{code: -32000, message: "receipt not found"}
+		}
+		return nil
+	}
+	got, err := n.inProcess(t, Options{}).Outcomes(t.Context(), head, head)
+	require.NoError(t, err)
+	require.NotZero(t, got[0].Attempted)
+	require.Zero(t, got[0].Outflow)
+}
+
+func TestInterruptedOutflowSearchResumes(t *testing.T) {
+	n, want := lateRevert(t)
+	c, head := n.inProcess(t, Options{LogRange: 10}), n.head().Number
+	n.limitRate(30)
+	for range 3 {
+		_, err := c.Outcomes(t.Context(), head, head)
+		require.ErrorIs(t, err, ErrUnreachable)
+	}
+	for range 2 { // a finished search has the same result again
+		got, err := c.Outcomes(t.Context(), head, head)
+		require.NoError(t, err)
+		require.Equal(t, want, got[0].Outflow)
+	}
+}
+
+// After a reorganisation, the same payment reverts at the same height, but follows another outflow.
+func TestOutflowSearchStartsAgainOnAnotherBranch(t *testing.T) {
+	n, _ := lateRevert(t)
+	c, head := n.inProcess(t, Options{}), n.head().Number
+	_, err := c.Outcomes(t.Context(), head, head)
+	require.NoError(t, err)
+	n.rollback(head - 2)
+	n.extend(payment{from: common.Address{1}, to: account(2), amount: 1, foreign: true})
+	n.extend(payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true})
+	got, err := c.Outcomes(t.Context(), head, head)
+	require.NoError(t, err)
+	require.Equal(t, foreignHash(n, head-1, 0), got[0].Outflow)
 }

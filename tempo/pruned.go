@@ -3,6 +3,7 @@ package tempo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -74,6 +75,21 @@ func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 		return r.found, err
 	}
 	return true, nil
+}
+
+// unlessPruned returns the error of a query for a block's logs, or nil if the node has pruned them. "Not found" does not
+// suffice, because a node can lack a block temporarily.
+func (c *Chain) unlessPruned(ctx context.Context, number uint64, err error) error {
+	if !IsAbsent(err) {
+		return err
+	}
+	if e, stated := errors.AsType[*nodeError](err); stated && e.pruned() {
+		return nil
+	}
+	if kept, failed := c.KeepsLogs(ctx, number-min(number, searchedBlocks-1), number); kept || failed != nil {
+		return errors.Join(err, failed)
+	}
+	return nil
 }
 
 // firstTransactionIn returns the first transaction in count blocks from number on, or zero if there is none.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/client/acceptance"
+	"github.com/allegro-p2p/allegro/client/orders"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
@@ -162,7 +163,11 @@ func TestPaymentsSettleDuringASearchForAnOutflow(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		searches := stalledSearches{resume: make(chan struct{})}
-		v := startReady(t, ctx, 35, func(cfg *testnet.Config) { attacked(cfg); cfg.DialEmbedded = searches.dial })
+		v := startReady(t, ctx, 35, func(cfg *testnet.Config) {
+			attacked(cfg)
+			cfg.DialEmbedded = searches.dial
+			cfg.EditClient = func(_ string, c *client.Config) { c.Policy = acceptance.Policy{{At: fastpay.StageCertified}} }
+		})
 		defer v.close(t)
 		alice, bob, mallory := v.Peer("alice"), v.Peer("bob"), v.manualPayer(t, "mallory")
 		waitBlocks(t, ctx, bob, 1)
@@ -170,6 +175,7 @@ func TestPaymentsSettleDuringASearchForAnOutflow(t *testing.T) {
 		outflow := v.foreign(t, ctx, mallory, *uint256.NewInt(77), 0, common.Address{1}, 10)
 		reverted := pay(t, ctx, v.Peer("mallory"), bob, 15)
 		requireStage(t, ctx, bob, reverted, fastpay.StageCertified)
+		require.True(t, acceptsWithin(t, bob, reverted, time.Minute))
 		require.Eventually(t, func() bool { return searches.count.Load() > 0 }, time.Minute, 10*time.Millisecond)
 
 		limited, cancel := context.WithTimeout(ctx, time.Minute)
@@ -183,5 +189,9 @@ func TestPaymentsSettleDuringASearchForAnOutflow(t *testing.T) {
 				require.Equal(t, outflow, evidence.Outflow)
 			})
 		}
+		require.Eventually(t, func() bool {
+			order, _, err := bob.Client.Orders().Show(reverted)
+			return err == nil && order.State == orders.Reversed
+		}, time.Minute, 10*time.Millisecond)
 	})
 }
