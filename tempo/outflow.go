@@ -44,13 +44,17 @@ func (r revert) rangeStart(to uint64) uint64 {
 	return r.windowStart()
 }
 
-// revertKey identifies a revert on one branch of the chain.
-type revertKey struct{ block, tx common.Hash }
+// revertKey identifies the search for a revert's outflow at one node. Another node may keep logs that this one omits.
+type revertKey struct {
+	node      *node
+	block, tx common.Hash
+}
 
-func revertKeys(reverts []revert) iter.Seq[revertKey] {
+// revertKeys yields the keys of the reverts in blocks up to last.
+func revertKeys(n *node, reverts []revert, last uint64) iter.Seq[revertKey] {
 	return func(yield func(revertKey) bool) {
 		for _, r := range reverts {
-			if !yield(revertKey{r.BlockHash, r.TxHash}) {
+			if r.BlockNumber <= last && !yield(revertKey{n, r.BlockHash, r.TxHash}) {
 				return
 			}
 		}
@@ -87,18 +91,19 @@ func outflowFilter(reverts []revert) logFilter {
 }
 
 // searchOutflows reads the senders' logs backwards, until each revert has an outflow or its window or the node's
-// history has ended. It skips the blocks that earlier searches have ruled out, and overwrites open.
+// history has ended. It skips the blocks that earlier searches have ruled out for reverts in final blocks, and overwrites open.
 func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 	slices.SortFunc(open, func(a, b revert) int { return cmp.Compare(a.BlockNumber, b.BlockNumber) })
+	n, finalized := c.failover.active(), c.finalized.Load()
 	for to := uint64(math.MaxUint64); len(open) > 0; {
-		to = c.outflows.resume(revertKeys(open), min(to, open[len(open)-1].BlockNumber))
+		to = c.outflows.resume(revertKeys(n, open, math.MaxUint64), min(to, open[len(open)-1].BlockNumber))
 		from := max(open[0].rangeStart(to), to-min(to, c.logRange()-1))
 		logs, refused, err := c.logs(ctx, outflowFilter(open), from, to)
 		if refused {
 			continue
 		}
 		if err != nil && to < open[0].BlockNumber {
-			return c.unlessPruned(ctx, to, err) // other nodes return no logs for pruned blocks, which has the same result
+			from, err = c.logGap(ctx, to, err) // other nodes return no logs for pruned blocks, which has the same result
 		}
 		if err != nil {
 			return err
@@ -109,11 +114,13 @@ func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 			if from <= r.BlockNumber && r.BlockNumber <= to && index.blocks[r.TxHash] != r.BlockHash {
 				return errReplaced(r.BlockNumber)
 			}
-			r.Outflow = index.lastBefore(r)
+			if r.Outflow = index.lastBefore(r); r.Outflow == (common.Hash{}) && from <= r.windowStart() {
+				c.outflows.forget(revertKeys(n, []revert{r}, math.MaxUint64)) // the node may have omitted a log
+			}
 		}
 		open = slices.DeleteFunc(open, func(r revert) bool { return r.Outflow != common.Hash{} || from <= r.windowStart() })
 		to = from - 1
-		c.outflows.advance(revertKeys(open), to)
+		c.outflows.advance(revertKeys(n, open, finalized), to)
 	}
 	return nil
 }

@@ -241,9 +241,72 @@ func TestOutflowSearchEndsAtMissingReceipts(t *testing.T) {
 	require.Zero(t, got[0].Outflow)
 }
 
+// The node has no transaction whose receipt could show that it has pruned the blocks.
+func TestOutflowSearchSkipsMissingBlocksWithoutTransactions(t *testing.T) {
+	n := newFakeNode(t)
+	n.extendBy(1_000)
+	head := n.extend(payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true}).Number
+	n.fail = func(method string) error {
+		if method == "eth_getLogs" && n.calls[method] > 2 {
+			return rpcError{code: -32000, message: "header not found"}
+		}
+		return nil
+	}
+	got, err := n.inProcess(t, Options{}).Outcomes(t.Context(), head, head)
+	require.NoError(t, err)
+	require.NotZero(t, got[0].Attempted)
+	require.Zero(t, got[0].Outflow)
+}
+
+// atFinalHead finalizes a node's head, and returns a Chain that has seen it and reads ten blocks at a time.
+func atFinalHead(t *testing.T, n *fakeNode) (*Chain, uint64) {
+	n.finalize(n.head().Number)
+	c := n.inProcess(t, Options{LogRange: 10})
+	head, err := c.Header(t.Context(), Finalized)
+	require.NoError(t, err)
+	return c, head.Number
+}
+
+// The node omits the outflow during the first search.
+func TestFruitlessOutflowSearchStartsAgain(t *testing.T) {
+	n := newFakeNode(t)
+	n.extendBy(100)
+	n.extend(payment{from: common.Address{1}, to: account(2), amount: 1, foreign: true})
+	drain := n.canonical[101]
+	n.extendBy(100)
+	n.extend(payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true})
+	c, head := atFinalHead(t, n)
+	logs := drain.logs
+	for _, want := range []common.Hash{{}, foreignHash(n, drain.Number, 0)} {
+		n.script(func() {
+			if drain.logs = logs; want == (common.Hash{}) {
+				drain.logs = nil
+			}
+		})
+		got, err := c.Outcomes(t.Context(), head, head)
+		require.NoError(t, err)
+		require.Equal(t, want, got[0].Outflow)
+	}
+}
+
+// A block that is not final is replaced between two attempts.
+func TestRepeatedOutflowSearchChecksTheBranch(t *testing.T) {
+	n, _ := lateRevert(t)
+	c, head := n.inProcess(t, Options{LogRange: 10}), n.head()
+	n.limitRate(30)
+	outcome := n.outcomes(head.Number, head.Number)[0]
+	reverts := func() []revert { return []revert{{&outcome, funding{outcome.Sender, token}}} }
+	require.ErrorIs(t, c.searchOutflows(t.Context(), reverts()), ErrUnreachable)
+
+	n.script(func() { n.fail = nil })
+	n.rollback(head.Number - 1)
+	n.extendBy(1)
+	require.ErrorIs(t, c.searchOutflows(t.Context(), reverts()), ErrUnavailable)
+}
+
 func TestInterruptedOutflowSearchResumes(t *testing.T) {
 	n, want := lateRevert(t)
-	c, head := n.inProcess(t, Options{LogRange: 10}), n.head().Number
+	c, head := atFinalHead(t, n)
 	n.limitRate(30)
 	for range 3 {
 		_, err := c.Outcomes(t.Context(), head, head)

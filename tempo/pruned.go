@@ -58,11 +58,18 @@ func (c *Chain) KeepsReceipts(ctx context.Context, number uint64) (bool, error) 
 
 // KeepsLogs is like [Chain.KeepsReceipts] for the blocks first..last, and searches more blocks for a transaction.
 func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error) {
+	kept, empty, err := c.probeReceipts(ctx, first, last)
+	return kept || empty, err
+}
+
+// probeReceipts reports whether the node has the receipt of the first transaction in the blocks first..last. empty is set if it
+// returns no transaction for them. It reads at most searchedBlocks blocks.
+func (c *Chain) probeReceipts(ctx context.Context, first, last uint64) (kept, empty bool, err error) {
 	last = min(last, first+searchedBlocks-1)
 	for count := uint64(probedBlocks); first <= last; first, count = first+count, 2*count {
 		tx, err := c.firstTransactionIn(ctx, first, min(count, last-first+1))
 		if err != nil {
-			return false, err
+			return false, false, err
 		}
 		if tx == (common.Hash{}) {
 			continue
@@ -70,26 +77,31 @@ func (c *Chain) KeepsLogs(ctx context.Context, first, last uint64) (bool, error)
 		var r receipt
 		err = c.call(ctx, receiptQuery(tx, &r))
 		if IsAbsent(err) {
-			return false, nil // some nodes return an error instead of null
+			return false, false, nil // some nodes return an error instead of null
 		}
-		return r.found, err
+		return r.found, false, err
 	}
-	return true, nil
+	return false, true, nil
 }
 
-// unlessPruned returns the error of a query for a block's logs, or nil if the node has pruned them. "Not found" does not
-// suffice, because a node can lack a block temporarily.
-func (c *Chain) unlessPruned(ctx context.Context, number uint64, err error) error {
+// logGap explains the error of a query for a block's logs. It returns the first block of a range that ends at that block, and
+// for which the node has no logs: 0 if it has pruned them. "Not found" does not suffice, because a node can lack a block
+// temporarily. In that case and any other, logGap returns the error.
+func (c *Chain) logGap(ctx context.Context, number uint64, err error) (first uint64, _ error) {
 	if !IsAbsent(err) {
-		return err
+		return 0, err
 	}
 	if e, stated := errors.AsType[*nodeError](err); stated && e.pruned() {
-		return nil
+		return 0, nil
 	}
-	if kept, failed := c.KeepsLogs(ctx, number-min(number, searchedBlocks-1), number); kept || failed != nil {
-		return errors.Join(err, failed)
+	first = number - min(number, searchedBlocks-1)
+	switch kept, empty, failed := c.probeReceipts(ctx, first, number); {
+	case kept || failed != nil:
+		return 0, errors.Join(err, failed)
+	case empty:
+		return first, nil
 	}
-	return nil
+	return 0, nil
 }
 
 // firstTransactionIn returns the first transaction in count blocks from number on, or zero if there is none.
