@@ -3,18 +3,20 @@ package fastpay
 // Gone is a payment that a Board has evicted because of its limits, with its votes and outcome. Safe for concurrent
 // use.
 type Gone struct {
-	rec      *record
-	use      *slotUse // the slot's outcome in a finalized block, or nil
-	stage    Stage
-	evidence StageEvidence // set if the payment is final or has expired
+	rec     *record
+	use     *slotUse // the slot's outcome in a finalized block, or nil
+	stage   Stage
+	failure *StageEvidence // set if the payment is final or has expired, unless it has settled
 }
 
 func (b *Board) evictionRecord(rec *record) Gone {
 	g := Gone{rec: rec}
 	if u := rec.use(); rec.final && u != nil {
-		g.use, g.stage, g.evidence = u, b.stageOf(rec.tx, u), b.evidenceOf(rec.tx, u)
+		if g.use, g.stage = u, b.stageOf(rec.tx, u); !u.settled(rec.tx) {
+			g.failure = new(b.evidenceOf(rec.tx, u))
+		}
 	} else if rec.retired {
-		g.stage, g.evidence = StageExpired, StageEvidence{Cause: CauseUnused}
+		g.stage, g.failure = StageExpired, &StageEvidence{Cause: CauseUnused}
 	}
 	return g
 }
@@ -44,7 +46,15 @@ func (g *Gone) Final() bool { return g.use != nil }
 
 // Stage returns the stage of a final payment, and the chain facts behind it. It returns EXPIRED for a promised or
 // certified payment that has expired, and otherwise "".
-func (g *Gone) Stage() (Stage, StageEvidence) { return g.stage, g.evidence }
+func (g *Gone) Stage() (Stage, StageEvidence) {
+	switch {
+	case g.failure != nil:
+		return g.stage, *g.failure
+	case g.use != nil:
+		return g.stage, g.use.evidence(CauseSettled)
+	}
+	return g.stage, StageEvidence{}
+}
 
 // Note returns the value that was attached with [Item.SetNote].
 func (g *Gone) Note() any { return g.rec.note }

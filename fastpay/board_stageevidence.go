@@ -83,21 +83,22 @@ func (l *laneRecords) expired(tx *Tx) bool {
 	return l.readAt.Time >= tx.env.ValidBefore && l.nonce <= tx.env.Seq
 }
 
+// evidence returns the facts that all payments of the slot share, with a cause.
+func (u *slotUse) evidence(cause Cause) StageEvidence {
+	return StageEvidence{Cause: cause, ChainTx: u.tx, Block: *u.block}
+}
+
 // evidenceOf returns the evidence for a payment whose slot is used.
 func (b *Board) evidenceOf(tx *Tx, u *slotUse) StageEvidence {
-	e := StageEvidence{ChainTx: u.tx, Block: *u.block}
-	if u.settled(tx) {
-		e.Cause = CauseSettled
-		return e
+	switch {
+	case u.settled(tx):
+		return u.evidence(CauseSettled)
+	case u.block.Time >= tx.env.ValidBefore:
+		return u.evidence(CauseUnused) // the slot was unused until the payment had expired
+	case u.other == nil:
+		return u.evidence(CauseSlotTaken) // it settled another payment
 	}
-	if u.block.Time >= tx.env.ValidBefore {
-		e.Cause = CauseUnused // the slot was unused until the payment had expired
-		return e
-	}
-	if u.other == nil { // it settled another payment
-		e.Cause = CauseSlotTaken
-		return e
-	}
+	e := u.evidence("")
 	switch memo := tx.Lane().memoTransfer(u.other); {
 	case !u.other.Success && u.other.Attempted == tx.id:
 		late, found := b.lateParent(tx, u)
