@@ -48,7 +48,7 @@ func (p *pages) write(w *Write, log []byte) error {
 
 func (p *pages) add(w *Write, log []byte) error {
 	key := pageKey(p.next)
-	page := w.batch.SetDeferred(len(key), 4+len(log)) // saves a copy
+	page := w.changes().SetDeferred(len(key), 4+len(log)) // saves a copy
 	copy(page.Key, key)
 	binary.BigEndian.PutUint32(page.Value, crc32.Checksum(log, checksum))
 	copy(page.Value[4:], log)
@@ -148,7 +148,7 @@ func (r *Replica) save(more *Write, sync bool) (incomplete bool, err error) {
 	p.spare = log
 	if more.Empty() && !sync {
 		p.mu.Unlock()
-		return incomplete, errors.Join(err, more.batch.Close()) // returns its buffer to Pebble's pool
+		return incomplete, err
 	}
 	if err == nil {
 		err = p.store.apply(more, sync)

@@ -40,6 +40,8 @@ const (
 	// faultPause before each. During those three seconds disk space may be freed, and the log still accepts commits.
 	faultPause = 100 * time.Millisecond
 	maxFaults  = 30
+	// maxPooledBatch is the size of the largest buffer that is reused for later writes. It suffices for an aggregator's commits.
+	maxPooledBatch = 4 << 20
 )
 
 // Store is a peer's database. It is one Pebble instance with one write-ahead log, so a synced commit also makes all
@@ -257,14 +259,25 @@ func (s *Store) Broken() <-chan struct{} { return s.broken }
 
 // Write is a set of changes that become visible and durable together.
 type Write struct {
-	batch *pebble.Batch
+	db    *pebble.DB
+	batch *pebble.Batch // nil until it is needed
 }
 
 // NewWrite returns an empty set of changes. Finish it with [Store.Commit].
-func (s *Store) NewWrite() *Write { return &Write{s.db.NewBatch()} }
+// An empty one may be discarded.
+func (s *Store) NewWrite() *Write { return &Write{db: s.db} }
+
+// changes returns the batch, which it takes from Pebble's pool at the first call. Only a commit returns it to the pool, so an
+// unused Write would otherwise waste a buffer that a large write has grown.
+func (w *Write) changes() *pebble.Batch {
+	if w.batch == nil {
+		w.batch = w.db.NewBatch(pebble.WithMaxRetainedSizeBytes(maxPooledBatch))
+	}
+	return w.batch
+}
 
 // Set stores a value.
-func (w *Write) Set(key, value []byte) error { return w.batch.Set(key, value, nil) }
+func (w *Write) Set(key, value []byte) error { return w.changes().Set(key, value, nil) }
 
 // setRLP stores the encoding of a value, without an intermediate copy.
 func (w *Write) setRLP(key []byte, value any) error {
@@ -272,20 +285,22 @@ func (w *Write) setRLP(key []byte, value any) error {
 	if err := rlp.Encode(encoded, value); err != nil {
 		return fmt.Errorf("encoding the value of key %x: %w", key, err)
 	}
-	record := w.batch.SetDeferred(len(key), encoded.Size())
+	record := w.changes().SetDeferred(len(key), encoded.Size())
 	copy(record.Key, key)
 	encoded.AppendToBytes(record.Value[:0])
 	return errors.Join(record.Finish(), encoded.Flush())
 }
 
 // Delete removes a key.
-func (w *Write) Delete(key []byte) error { return w.batch.Delete(key, nil) }
+func (w *Write) Delete(key []byte) error { return w.changes().Delete(key, nil) }
 
 // DeleteRange removes the keys in [from, below).
-func (w *Write) DeleteRange(from, below []byte) error { return w.batch.DeleteRange(from, below, nil) }
+func (w *Write) DeleteRange(from, below []byte) error {
+	return w.changes().DeleteRange(from, below, nil)
+}
 
 // Empty reports whether w has no changes.
-func (w *Write) Empty() bool { return w.batch.Empty() }
+func (w *Write) Empty() bool { return w.batch == nil || w.batch.Empty() }
 
 // Commit applies the changes. With sync it waits until they and all earlier commits are on disk. An error fails the
 // store permanently.
@@ -333,7 +348,7 @@ func (s *Store) apply(w *Write, sync bool) error {
 	}
 	defer s.calls.Done()
 	select {
-	case s.writes <- pendingWrite{w.batch, sync}:
+	case s.writes <- pendingWrite{w.changes(), sync}:
 	case <-s.broken:
 		return s.Failed()
 	}
@@ -442,7 +457,7 @@ func (s *Store) Put(values map[string][]byte, sync bool) error {
 	for key, value := range values {
 		size += overhead + len(key) + len(value)
 	}
-	w := &Write{s.db.NewBatchWithSize(size)}
+	w := &Write{batch: s.db.NewBatchWithSize(size)}
 	keys := slices.AppendSeq(make([]string, 0, len(values)), maps.Keys(values))
 	slices.Sort(keys) // Pebble inserts ascending keys faster
 	for _, key := range keys {
