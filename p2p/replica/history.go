@@ -338,10 +338,11 @@ func (e *historyEntry) record(r *Replica) (Record, bool) {
 		logger.Errorw("cannot read a payment from the history", "tx", e.ID, "error", err)
 		return Record{}, false
 	}
-	rec, ok := recordOf(b, e.ID)
-	if !ok {
-		return rec, false
+	item, held := b.Item(e.ID)
+	if !held {
+		return Record{}, false
 	}
+	rec := recordOf(b, item).complete()
 	rec.Stage = fastpay.Stage(e.Evicted.Stage)
 	if rec.Evidence == nil { // it has expired, which the log does not record
 		rec.Evidence, rec.Final, rec.Unread, rec.Deadline, rec.DeadlineComplete = new(fastpay.StageEvidence), true, false, 0, false

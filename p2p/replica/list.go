@@ -109,7 +109,8 @@ func (r *Replica) historyRecord(f *Filter, e *historyEntry) (rec Record, ok bool
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if i, held := r.board.Item(e.ID); held && f.matches(i.Stage(), e.Payer, e.Payee) {
-		return r.record(e.ID)
+		partial, known := r.record(e.ID)
+		return partial.complete(), known
 	}
 	return rec, false
 }
@@ -137,7 +138,7 @@ func (r *Replica) boardPage(f Filter) (page Page) {
 		if page.full(&f, last) {
 			return page
 		}
-		page.Records, last = append(page.Records, rec), i.Version()
+		page.Records, last = append(page.Records, rec.complete()), i.Version()
 	}
 	return page
 }

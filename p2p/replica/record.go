@@ -2,6 +2,7 @@ package replica
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -41,11 +42,29 @@ func (r *Record) CameToNothing() bool {
 	return false
 }
 
+// partialRecord is a Record without its certificates and QC. Those take the longest to build, and do not require the Board's lock.
+type partialRecord struct {
+	Record
+	committee    *fastpay.Committee
+	certificates func() []*fastpay.Certificate // nil if Record is complete
+}
+
+// complete returns the whole Record.
+func (p partialRecord) complete() Record {
+	rec := p.Record
+	if p.certificates != nil {
+		rec.Certificates = p.certificates()
+		rec.QC = fastpay.NewQC(p.committee, rec.Tx, rec.Certificates)
+	}
+	return rec
+}
+
 // Record returns a snapshot of a payment, or false if the payment is unknown.
 func (r *Replica) Record(id fastpay.ID) (Record, bool) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.record(id)
+	rec, known := r.record(id)
+	r.mu.Unlock()
+	return rec.complete(), known
 }
 
 // FinalStage returns a payment's stage if no later block can change it. It costs less than [Replica.Record].
@@ -59,43 +78,37 @@ func (r *Replica) FinalStage(id fastpay.ID) (_ fastpay.Stage, final bool) {
 	return rec.Stage, rec.Final
 }
 
-// record implements Record. The caller holds mu.
-func (r *Replica) record(id fastpay.ID) (Record, bool) {
+// record returns a payment's record from the Board or the history. The caller holds mu.
+func (r *Replica) record(id fastpay.ID) (partialRecord, bool) {
 	if item, held := r.board.Item(id); held {
 		if t := r.readStepLog(item); !t.archived {
-			rec, _ := recordOf(r.board, id)
+			rec := recordOf(r.board, item)
 			rec.Timeline = r.timeline(t)
 			return rec, true
 		}
 	}
 	if r.history == nil {
-		return Record{}, false
+		return partialRecord{}, false
 	}
-	return r.history.record(r, id)
+	rec, known := r.history.record(r, id)
+	return partialRecord{Record: rec}, known
 }
 
 // recordOf returns a payment's record without its timeline.
-func recordOf(b *fastpay.Board, id fastpay.ID) (Record, bool) {
-	tx, ok := b.Tx(id)
-	if !ok {
-		return Record{}, false
-	}
-	rec := Record{
-		Tx: tx, Stage: b.Stage(id), Final: b.Final(id), Unread: b.Unread(id),
-		Certificates: b.Certificates(id), Rejects: maps.Clone(b.Rejects(id)),
-	}
-	rec.QC, _ = b.QC(id)
+func recordOf(b *fastpay.Board, item fastpay.Item) partialRecord {
+	id := item.ID()
+	rec := Record{Tx: item.Tx(), Stage: item.Stage(), Final: b.Final(id), Unread: b.Unread(id), Rejects: maps.Clone(item.Rejects())}
 	if !rec.Stage.Terminal() && !rec.Stage.Executed() {
 		rec.Deadline, rec.DeadlineComplete = b.Deadline(id)
 		rec.Overdue = rec.DeadlineComplete && !rec.Unread && b.Finalized().Time >= rec.Deadline
 	}
-	if o, used := b.Outcome(id); used {
-		rec.Outcome = &o
+	if o, used := item.Outcome(); used {
+		rec.Outcome = new(o)
 	}
 	if e, reported := b.StageEvidence(id); reported {
-		rec.Evidence = &e
+		rec.Evidence = new(e)
 	}
-	return rec, true
+	return partialRecord{rec, item.Committee(), item.DeferCertificates()}
 }
 
 // Changes is a snapshot of the payments that changed after a version of the Board.
@@ -107,14 +120,19 @@ type Changes struct {
 }
 
 // Since returns up to max payments that changed after a version of the Board.
-func (r *Replica) Since(version uint64, max int) Changes {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	ids, upTo := r.board.Since(version, max)
-	out := Changes{UpTo: upTo, More: upTo < r.board.Version(), Latest: r.board.Latest(), Finalized: r.board.Finalized()}
-	for _, id := range ids {
-		rec, _ := r.record(id) // the Board holds every payment that it lists
-		out.Records = append(out.Records, rec)
+func (r *Replica) Since(version uint64, max int) (out Changes) {
+	var records []partialRecord
+	r.Read(func(b *fastpay.Board) {
+		ids, upTo := b.Since(version, max)
+		out = Changes{UpTo: upTo, More: upTo < b.Version(), Latest: b.Latest(), Finalized: b.Finalized()}
+		records = make([]partialRecord, len(ids))
+		for i, id := range ids {
+			records[i], _ = r.record(id) // the Board holds every payment that it lists
+		}
+	})
+	out.Records = slices.Grow(out.Records, len(records))
+	for i := range records {
+		out.Records = append(out.Records, records[i].complete())
 	}
 	return out
 }

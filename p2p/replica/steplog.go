@@ -138,6 +138,7 @@ func (t *stepLog) add(s step) bool {
 // timeline expands a step log into a Timeline.
 func (r *Replica) timeline(t *stepLog) Timeline {
 	out := Timeline{Votes: make(map[int]time.Time), QC: r.timeOf(t.qc), HeightAtQC: uint64(t.height), NextBlock: r.timeOf(t.next)}
+	out.Events = slices.Grow(out.Events, len(t.steps))
 	for _, s := range t.steps {
 		e := Event{Kind: stepKinds[s.kind], At: r.timeOf(s.at), Height: uint64(s.height), Signer: int(s.signer)}
 		out.Events = append(out.Events, e)
