@@ -37,7 +37,9 @@ func (r *Replica) Sync(ctx context.Context, _ p2p.PeerID, req p2p.SyncRequest) (
 		r.Read(func(b *fastpay.Board) { resp.Digests = new(b.Digests())[:] })
 	case p2p.SyncNames, p2p.SyncBucketNames:
 		r.Read(func(*fastpay.Board) {
-			resp.More, resp.Next = r.page(&req, func(_ uint64, i fastpay.Item) { resp.Names = append(resp.Names, nameOf(i)) })
+			r.names = r.names[:0]
+			resp.More, resp.Next = r.page(&req, func(_ uint64, i fastpay.Item) { r.names = append(r.names, nameOf(i)) })
+			resp.Names = append(resp.Names, r.names...)
 		})
 	default:
 		resp = r.syncItems(&req)
