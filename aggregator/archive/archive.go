@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +23,7 @@ var logger = log.Logger("allegro/archive")
 const (
 	// maxCommit is the maximum number of payments in one synced commit, about 1 MB.
 	maxCommit = 512
-	// maxCached is the number of parsed payments that are cached, about a minute's worth on a busy network. They
-	// share their large parts with the Board.
+	// maxCached is the number of parsed payments that are cached, about a minute's worth on a busy network.
 	maxCached = 8_192
 	// maxRecent is the number of payments whose latest change [Archive.Since] can return.
 	maxRecent = 16_384
@@ -73,12 +71,13 @@ type Archive struct {
 	// Only Open and Run use these fields.
 	state           state
 	archivedVersion uint64                  // Board version up to which all changes are archived
-	height          uint64                  // latest block height at the last step
+	height          uint64                  // latest block height when awaitingBlock was last updated
 	unarchived      []fastpay.ID            // payments that the Board had at startup and the archive lacks
 	awaitingBlock   map[fastpay.ID]struct{} // certified payments for which no block has been seen since the QC
 	uncertified     map[fastpay.ID]struct{} // archived payments that are neither certified nor final
 	finalFrom       uint64                  // no payment became final earlier, in Unix microseconds; see [Archive.retain]
 	dropped         int                     // number of keys under storekey.AggregatorDropped
+	encoder         entryEncoder
 
 	maxUncertified, maxDropped int // sizes that trigger a sweep
 
@@ -191,8 +190,9 @@ func (a *Archive) step() (more bool, err error) {
 			return false, err
 		}
 	}
-	// A new block determines the lead of earlier QCs, but the Board does not count that as a change.
-	if changes.Latest.Number != a.height {
+	// A new block determines the lead of earlier QCs, but the Board does not count that as a change. The block has executed
+	// most of those payments, so its changes come first.
+	if changes.Latest.Number != a.height && !changes.More {
 		a.height = changes.Latest.Number
 		for id := range a.awaitingBlock {
 			if err := c.putID(id); err != nil {
@@ -236,6 +236,9 @@ func (a *Archive) newCommit() *commit {
 
 // putID archives a payment if the source still has it.
 func (c *commit) putID(id fastpay.ID) error {
+	if _, changed := c.entries[id]; changed {
+		return nil
+	}
 	r, known := c.a.cfg.Source.Record(id)
 	if !known {
 		return nil
@@ -249,41 +252,43 @@ func (c *commit) put(r replica.Record) error {
 	if _, twice := c.entries[id]; twice {
 		return nil
 	}
-	stored, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
+	old, err := c.a.load(id)
 	if err != nil {
-		return err
-	}
-	var old *entry
-	if stored != nil {
-		if old, err = c.a.load(id, stored); err != nil {
-			return err
-		}
-	} else if dropped, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorDropped, id)); err != nil || dropped != nil {
 		return err
 	}
 	e := merge(old, r, c.at)
 	if old == nil {
+		if dropped, err := c.a.cfg.Store.Get(keyOf(storekey.AggregatorDropped, id)); err != nil || dropped != nil {
+			return err
+		}
 		c.state.Positions++
 		e.position = c.state.Positions
 	}
-	value, err := e.encode()
-	if err != nil || bytes.Equal(value, stored) {
+	value, err := c.a.encoder.encode(e)
+	if err != nil {
 		return err
 	}
-	c.entries[id], c.order = e, append(c.order, id)
-	if old == nil {
+	switch e.stored = fingerprintOf(value); {
+	case old == nil:
 		c.state.Payments++
-	} else {
-		c.state.Bytes -= entryBytes(len(stored))
+	case old.stored == e.stored:
+		return nil
+	default:
+		c.state.Bytes -= entryBytes(old.stored.size)
 	}
 	c.state.Bytes += entryBytes(len(value))
+	c.entries[id], c.order = e, append(c.order, id)
 	return errors.Join(c.write.Set(keyOf(storekey.AggregatorEntry, id), value), c.index(old, e))
 }
 
-// load returns a payment's entry from the cache, or else by parsing its stored form.
-func (a *Archive) load(id fastpay.ID, stored []byte) (*entry, error) {
+// load returns a payment's entry from the cache or the store, or nil if it is not archived.
+func (a *Archive) load(id fastpay.ID) (*entry, error) {
 	if e, ok := a.cache.Get(id); ok {
 		return e, nil
+	}
+	stored, err := a.cfg.Store.Get(keyOf(storekey.AggregatorEntry, id))
+	if stored == nil || err != nil {
+		return nil, err
 	}
 	s, err := decodeStored(stored)
 	if err != nil {
@@ -293,6 +298,7 @@ func (a *Archive) load(id fastpay.ID, stored []byte) (*entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archived payment %s fails verification although the Board holds it: %w", id, err)
 	}
+	e.stored = fingerprintOf(stored)
 	return e, nil
 }
 
@@ -302,8 +308,7 @@ func (c *commit) index(old, e *entry) error {
 	id := tx.ID()
 	var errs []error
 	if old == nil {
-		env := tx.Envelope()
-		for _, key := range [][]byte{keyPosition(e.position), keyAccount(env.Sender, e.position), keyAccount(env.Recipient, e.position)} {
+		for _, key := range [][]byte{keyPosition(e.position), keyAccount(tx.Sender(), e.position), keyAccount(tx.Recipient(), e.position)} {
 			errs = append(errs, c.write.Set(key, id[:]))
 		}
 	} else if hash, had := chainTx(old.record.Stage, old.record.Outcome); had {
@@ -321,7 +326,7 @@ func (c *commit) index(old, e *entry) error {
 	if e.record.Final {
 		errs = append(errs, c.write.Delete(keyOf(storekey.AggregatorOpen, id)), c.write.Set(keyFinal(e.finalAt, id), nil))
 		c.a.finalFrom = min(c.a.finalFrom, micros(e.finalAt))
-	} else {
+	} else if old == nil || certifiedFlag(old) != certifiedFlag(e) {
 		errs = append(errs, c.write.Set(keyOf(storekey.AggregatorOpen, id), []byte{certifiedFlag(e)}))
 	}
 	return errors.Join(errs...)

@@ -215,3 +215,48 @@ func TestHasFinal(t *testing.T) {
 		check()
 	})
 }
+
+// An update subtracts the size of the previous version, which is in the cache or only in the store.
+func TestSizeDoesNotDependOnRestarts(t *testing.T) {
+	sizes := make(map[bool]float64)
+	for _, restarts := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			r, tx := w.start(), w.tx(0)
+			for _, change := range []func(){func() { r.pay(tx) }, func() { r.vote(0, tx) }, func() { r.vote(1, tx) }} {
+				if restarts {
+					r.stop()
+					r = w.start()
+				}
+				change()
+			}
+			sizes[restarts] = r.metric("allegro_archive_bytes")
+			r.stop()
+		})
+	}
+	require.Positive(t, sizes[false])
+	require.Equal(t, sizes[false], sizes[true])
+}
+
+// The block executes more payments than fit in one commit, and omits another one.
+func TestLeadIsArchivedAfterALargeBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.start()
+		defer r.stop()
+		r.block(1, 1)
+		txs := make([]*fastpay.Tx, 520)
+		for i := range txs {
+			txs[i] = w.tx(i)
+		}
+		r.pay(txs...)
+		r.certify(txs[0], txs[len(txs)-1])
+		time.Sleep(time.Second)
+		r.block(2, 2, txs[1:]...)
+		for _, tx := range []*fastpay.Tx{txs[0], txs[len(txs)-1]} {
+			lead, known := r.record(tx).Timeline.Lead()
+			require.True(t, known)
+			require.Equal(t, time.Second, lead)
+		}
+	})
+}
