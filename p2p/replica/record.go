@@ -60,10 +60,9 @@ func (p partialRecord) complete() Record {
 }
 
 // Record returns a snapshot of a payment, or false if the payment is unknown.
-func (r *Replica) Record(id fastpay.ID) (Record, bool) {
-	r.mu.Lock()
-	rec, known := r.record(id)
-	r.mu.Unlock()
+func (r *Replica) Record(id fastpay.ID) (_ Record, known bool) {
+	var rec partialRecord
+	r.Read(func(*fastpay.Board) { rec, known = r.record(id) })
 	return rec.complete(), known
 }
 

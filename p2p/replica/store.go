@@ -263,8 +263,7 @@ type Write struct {
 	batch *pebble.Batch // nil until it is needed
 }
 
-// NewWrite returns an empty set of changes. Finish it with [Store.Commit].
-// An empty one may be discarded.
+// NewWrite returns an empty set of changes. Finish it with [Store.Commit], or discard it while it is empty.
 func (s *Store) NewWrite() *Write { return &Write{db: s.db} }
 
 // changes returns the batch, which it takes from Pebble's pool at the first call. Only a commit returns it to the pool, so an
