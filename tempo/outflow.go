@@ -108,6 +108,10 @@ func (c *Chain) searchOutflows(ctx context.Context, open []revert) error {
 		if err != nil {
 			return err
 		}
+		if active := c.failover.active(); active != n {
+			n, to = active, math.MaxUint64 // the previous node may have omitted a log
+			continue
+		}
 		index := newOutflowIndex(logs)
 		for _, r := range open {
 			// The logs were read by block number, so they may belong to another branch.

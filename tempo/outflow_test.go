@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/rpc"
 	"github.com/stretchr/testify/require"
 
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -267,14 +268,37 @@ func atFinalHead(t *testing.T, n *fakeNode) (*Chain, uint64) {
 	return c, head.Number
 }
 
-// The node omits the outflow during the first search.
-func TestFruitlessOutflowSearchStartsAgain(t *testing.T) {
+// outflowInTheMiddle returns a node whose head has a revert, and the block of the outflow, which has 100 blocks on each side.
+func outflowInTheMiddle(t *testing.T) (*fakeNode, *fakeBlock) {
 	n := newFakeNode(t)
 	n.extendBy(100)
 	n.extend(payment{from: common.Address{1}, to: account(2), amount: 1, foreign: true})
-	drain := n.canonical[101]
 	n.extendBy(100)
 	n.extend(payment{from: common.Address{1}, to: account(2), amount: 9, reverts: true})
+	return n, n.canonical[101]
+}
+
+// The primary node omits the outflow, and is replaced after the search has passed that block.
+func TestOutflowSearchStartsAgainAtAnotherNode(t *testing.T) {
+	backup, drain := outflowInTheMiddle(t)
+	primary, head, incomplete := newFakeNode(t), backup.head().Number, *drain
+	primary.copyChain(backup, head)
+	incomplete.logs, primary.canonical[drain.Number] = nil, &incomplete
+	c := newChain([]*node{connectedNode(rpc.DialInProc(primary.server)), connectedNode(rpc.DialInProc(backup.server))}, Options{LogRange: 10})
+	defer c.Close()
+	primary.before = func(string) {
+		if primary.count("eth_getLogs") == 15 {
+			c.failover.prefer(1, nil)
+		}
+	}
+	got, err := c.Outcomes(t.Context(), head, head)
+	require.NoError(t, err)
+	require.Equal(t, foreignHash(backup, drain.Number, 0), got[0].Outflow)
+}
+
+// The node omits the outflow during the first search.
+func TestFruitlessOutflowSearchStartsAgain(t *testing.T) {
+	n, drain := outflowInTheMiddle(t)
 	c, head := atFinalHead(t, n)
 	logs := drain.logs
 	for _, want := range []common.Hash{{}, foreignHash(n, drain.Number, 0)} {
