@@ -25,6 +25,9 @@ const (
 	maxCommit = 512
 	// maxCached is the number of parsed payments that are cached, about a minute's worth on a busy network.
 	maxCached = 8_192
+	// maxFinals is the number of final payments for which [Archive.HasFinal] does not read the store. It is twice the number that a
+	// validator keeps, and lists in a catch-up.
+	maxFinals = 131_072
 	// maxRecent is the number of payments whose latest change [Archive.Since] can return.
 	maxRecent = 16_384
 	// retainInterval is the time between retention checks while nothing changes.
@@ -88,6 +91,7 @@ type Archive struct {
 	// that a crash could undo.
 	visible     sync.RWMutex
 	cache       *lru.Cache[fastpay.ID, *entry]
+	finals      *lru.Cache[fastpay.ID, bool] // the latest final payments, and whether each has a QC
 	recent      recent
 	indexed     uint64 // position up to which the search index is complete
 	unsubmitted int    // number of planned payments that are not known to be submitted
@@ -103,8 +107,12 @@ func Open(cfg Config) (*Archive, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
 	}
+	finals, err := lru.New[fastpay.ID, bool](maxFinals)
+	if err != nil {
+		return nil, fmt.Errorf("archive: %w", err)
+	}
 	a := &Archive{
-		cfg: cfg, metrics: newMetrics(cfg.Registerer), cache: cache, recent: newRecent(),
+		cfg: cfg, metrics: newMetrics(cfg.Registerer), cache: cache, finals: finals, recent: newRecent(),
 		awaitingBlock: make(map[fastpay.ID]struct{}), uncertified: make(map[fastpay.ID]struct{}),
 		maxUncertified: withSlack(cfg.Limits.Open), maxDropped: withSlack(cfg.Limits.Settled),
 	}
@@ -388,10 +396,14 @@ func (a *Archive) publish(id fastpay.ID, e *entry) {
 	delete(a.uncertified, id)
 	if e == nil {
 		a.cache.Remove(id)
+		a.finals.Remove(id)
 		a.recent.remove(id)
 		return
 	}
 	a.cache.Add(id, e)
+	if e.record.Final {
+		a.finals.Add(id, e.record.QC != nil)
+	}
 	a.recent.touch(id)
 	t := &e.record.Timeline
 	if e.record.QC != nil && !t.QC.IsZero() && t.NextBlock.IsZero() && e.record.Outcome == nil && !e.record.Final {

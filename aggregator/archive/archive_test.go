@@ -216,6 +216,26 @@ func TestHasFinal(t *testing.T) {
 	})
 }
 
+// A repair checks each payment once per validator, after the Board and the cache of entries have evicted it.
+func TestHasFinalDoesNotReadRecentPayments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.start()
+		txs := make([]*fastpay.Tx, 8_200)
+		for i := range txs {
+			txs[i] = w.tx(i)
+		}
+		r.pay(txs...)
+		r.block(2, 2, txs[0])
+		r.block(3, 3, txs[1:]...)
+		var has bool
+		var err error
+		require.Zero(t, testing.AllocsPerRun(100, func() { has, err = r.HasFinal(txs[0].ID(), false) }))
+		require.NoError(t, err)
+		require.True(t, has)
+	})
+}
+
 // An update subtracts the size of the previous version, which is in the cache or only in the store.
 func TestSizeDoesNotDependOnRestarts(t *testing.T) {
 	sizes := make(map[bool]float64)

@@ -63,14 +63,11 @@ func (a *Archive) Record(id fastpay.ID) (replica.Record, bool, error) {
 func (a *Archive) HasFinal(id fastpay.ID, withQC bool) (bool, error) {
 	a.visible.RLock()
 	defer a.visible.RUnlock()
-	switch f, err := a.find(id); {
-	case f == nil:
-		return false, err
-	case f.entry != nil:
-		return f.entry.record.Final && (!withQC || f.entry.record.QC != nil), nil
-	default:
-		return f.stored.Final && (!withQC || len(f.stored.QC) > 0), nil
+	if certified, final := a.finals.Peek(id); final && a.failed == nil {
+		return certified || !withQC, nil
 	}
+	f, err := a.read(id)
+	return f != nil && f.stored.Final && (!withQC || len(f.stored.QC) > 0), err
 }
 
 // Resolve returns the tx id for a hash, which is either a tx id or the hash of the chain transaction that executed a
@@ -176,6 +173,11 @@ func (a *Archive) find(id fastpay.ID) (*candidate, error) {
 	if e, ok := a.cache.Get(id); ok {
 		return &candidate{entry: e}, nil
 	}
+	return a.read(id)
+}
+
+// read is like [Archive.find], but always reads the store.
+func (a *Archive) read(id fastpay.ID) (*candidate, error) {
 	value, err := a.get(keyOf(storekey.AggregatorEntry, id))
 	if value == nil || err != nil {
 		return nil, err

@@ -29,6 +29,9 @@ func TestRetentionDropsTheOldestFinal(t *testing.T) {
 		synctest.Wait()
 		require.False(t, r.has(first))
 		require.True(t, r.has(second))
+		final, err := r.HasFinal(first.ID(), false)
+		require.NoError(t, err)
+		require.False(t, final)
 		hash := settles(w.committee, first, 2).TxHash
 		_, ok, err := r.Resolve(hash)
 		require.NoError(t, err)
