@@ -33,6 +33,7 @@ type settlementLab struct {
 	alice   *manualPayer
 	courier *stranger
 	last    *fastpay.Tx // of Alice
+	regular bool        // Alice always pays the same address
 }
 
 // inSettlementLab runs a test in virtual time, in a network with the given kind of lanes.
@@ -61,13 +62,15 @@ func inBothLabs(t *testing.T, change func(*testnet.Config), run func(*settlement
 	}
 }
 
-// next signs Alice's next payment: one unit to a new address, with the highest fee. A life of 0 selects the default.
+// next signs Alice's next payment: one unit, normally to a new address, with the highest fee. A life of 0 selects the default.
 func (l *settlementLab) next(life uint64) *fastpay.Tx {
 	env := l.alice.envelope(common.Address{7}, 0)
 	if l.last != nil {
 		env = l.alice.after(l.last, common.Address{7}, 0)
 	}
-	binary.BigEndian.PutUint64(env.Recipient[12:], env.Seq)
+	if !l.regular {
+		binary.BigEndian.PutUint64(env.Recipient[12:], env.Seq)
+	}
 	env.Amount, env.Fee = *uint256.NewInt(1), l.Committee().Fees().Max()
 	if life > 0 {
 		env.ValidBefore = uint64(time.Now().Unix()) + life

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 
@@ -127,6 +128,41 @@ func TestValidatorsDoNotOutbidThemselves(t *testing.T) {
 			})
 		})
 	}
+}
+
+// distantNode passes each transaction on after a delay.
+type distantNode struct {
+	*tempo.Chain
+	t     *testing.T
+	delay time.Duration
+}
+
+func (n distantNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
+	time.AfterFunc(n.delay, func() {
+		if _, err := n.Chain.Send(ctx, raw); err != nil && ctx.Err() == nil {
+			n.t.Errorf("sending a batch: %v", err)
+		}
+	})
+	return crypto.Keccak256Hash(raw), nil
+}
+
+// A batch that is sent after one block misses the next, so only the batches that are already pending can fill that. A batch to
+// known payees uses less than half of its gas limit.
+func TestBacklogFillsEveryBlock(t *testing.T) {
+	t.Parallel()
+	inSettlementLab(t, netfile.VaultLane, func(cfg *testnet.Config) {
+		cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 10_000 }
+		editValidators(cfg, func(_ string, c *validator.Config) { c.Chain = distantNode{c.Chain.(*tempo.Chain), t, cfg.BlockTime} })
+	}, func(l *settlementLab) {
+		const payments = 5_000 // four blocks
+		l.regular = true
+		l.finalized(l.certify(1, 0))
+		first := l.certify(1, 0)
+		last := l.certify(payments-1, 0)
+		l.finalized(last)
+		require.LessOrEqual(l.t, outcome(l.t, l.dave, last.ID())-outcome(l.t, l.dave, first.ID()), uint64(4))
+		require.EqualValues(l.t, 1+payments, submissions(l.t, l.dave)+submissions(l.t, l.Peer("edgar")))
+	})
 }
 
 // Other calls take a tenth of each block at a higher tip. Batches still fit at the usual tip.

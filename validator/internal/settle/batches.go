@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// window bounds the sum of the gas limits of all validators' pending batches to two blocks.
+	// window bounds the expected gas of all validators' pending batches to two blocks. A batch that is sent after one block may
+	// miss the next, so a smaller window would leave blocks empty.
 	window = 2 * vaultlist.BlockGas
 	// maxPending bounds the number of one validator's pending batches.
 	maxPending = 32
@@ -29,6 +30,7 @@ type batch struct {
 	hash     common.Hash
 	gas      uint64 // its limit
 	needs    uint64 // the part of the limit that its payments account for
+	expected uint64 // see [draft.expectedGas]
 	expires  uint64 // chain time
 	since    mark   // when it was sent, or last waited for other batches of the network
 	payments []*unsettled
@@ -39,7 +41,7 @@ type batch struct {
 func (l *vaultBatcher) hasRoom() bool {
 	gas, own := uint64(0), l.urgent.Len()+l.normal.Len()
 	for _, b := range l.pending {
-		gas, own = gas+b.gas, own+len(b.payments)
+		gas, own = gas+b.expected, own+len(b.payments)
 	}
 	share := uint64(window)
 	if l.load.congested() && own < len(l.open) {
