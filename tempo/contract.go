@@ -122,7 +122,7 @@ func (c *Chain) TransactBefore(ctx context.Context, by Payer, expiry, gas uint64
 	if err != nil {
 		return common.Hash{}, err
 	}
-	tx, err := by.Sign(id, expiry-payerTxLifetime, gas, calls...)
+	tx, err := by.Sign(id, expiry-PayerTxLifetime, gas, calls...)
 	if err != nil {
 		return common.Hash{}, err
 	}

@@ -14,9 +14,9 @@ const (
 	UsualTip = 1_000_000_000
 	// MaxRaise is the largest number of times that validators and payees double the tip.
 	MaxRaise = 8
-	// payerTxLifetime is the validity of a payer's transaction in seconds. The chain allows at most 30 with an expiring
+	// PayerTxLifetime is the validity of a payer's transaction in seconds. The chain allows at most 30 with an expiring
 	// nonce.
-	payerTxLifetime = 25
+	PayerTxLifetime = 25
 )
 
 // Payer is an account that sends its own transactions and pays their fees.
@@ -66,7 +66,7 @@ func (p *Payer) Fee(gas uint64) *uint256.Int {
 func (p *Payer) Sign(chainID, now, gas uint64, calls ...tx76.Call) (tx *tx76.Transaction, err error) {
 	tx = &tx76.Transaction{
 		ChainID: chainID, Gas: gas, Calls: calls, FeeToken: new(p.FeeToken),
-		NonceKey: *new(uint256.Int).SetAllOne(), ValidAfter: p.validAfter, ValidBefore: now + payerTxLifetime,
+		NonceKey: *new(uint256.Int).SetAllOne(), ValidAfter: p.validAfter, ValidBefore: now + PayerTxLifetime,
 	}
 	tx.MaxPriorityFeePerGas, tx.MaxFeePerGas = p.prices()
 	tx.Signature, err = tx76.SignSecp256k1(tx.SignHash(), p.Key)

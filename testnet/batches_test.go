@@ -165,6 +165,22 @@ func TestBacklogFillsEveryBlock(t *testing.T) {
 	})
 }
 
+// A batch is valid for only two of these blocks, and other calls take a fifth of each.
+func TestBacklogDoesNotOutlastItsBatches(t *testing.T) {
+	t.Parallel()
+	inSettlementLab(t, netfile.VaultLane, func(cfg *testnet.Config) {
+		cfg.BlockTime = 12 * time.Second
+		cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 10_000 }
+	}, func(l *settlementLab) {
+		const payments = 3_000
+		l.regular = true
+		l.finalized(l.certify(1, 0))
+		l.fillBlocks(vaultlist.BlockGas / 5)
+		l.finalized(l.certify(payments, 0))
+		require.EqualValues(l.t, 1+payments, submissions(l.t, l.dave)+submissions(l.t, l.Peer("edgar")))
+	})
+}
+
 // Other calls take a tenth of each block at a higher tip. Batches still fit at the usual tip.
 func TestBatchesLeaveRoomForOtherCalls(t *testing.T) {
 	t.Parallel()

@@ -11,9 +11,6 @@ import (
 )
 
 const (
-	// window bounds the expected gas of all validators' pending batches to two blocks. A batch that is sent after one block may
-	// miss the next, so a smaller window would leave blocks empty.
-	window = 2 * vaultlist.BlockGas
 	// maxPending bounds the number of one validator's pending batches.
 	maxPending = 32
 	// minBatchGas is the lower limit for halving. It covers one payment to a new payee.
@@ -36,6 +33,13 @@ type batch struct {
 	payments []*unsettled
 }
 
+// window returns the bound on the expected gas of all validators' pending batches. It is two blocks, because a batch that is sent
+// after one block may miss the next, but no more than the chain executes in half of a batch's lifetime.
+func (l *vaultBatcher) window() uint64 {
+	blocks := min(2, tempo.PayerTxLifetime/l.cfg.BlockTime.Seconds()/2)
+	return uint64(blocks * vaultlist.BlockGas)
+}
+
 // hasRoom reports whether another batch may be sent. Under congestion each validator's share of the window is its share
 // of the open payments.
 func (l *vaultBatcher) hasRoom() bool {
@@ -43,7 +47,7 @@ func (l *vaultBatcher) hasRoom() bool {
 	for _, b := range l.pending {
 		gas, own = gas+b.expected, own+len(b.payments)
 	}
-	share := uint64(window)
+	share := l.window()
 	if l.load.congested() && own < len(l.open) {
 		share = share * uint64(own) / uint64(len(l.open))
 	}
