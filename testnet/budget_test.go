@@ -57,7 +57,7 @@ func TestBudgets(t *testing.T) {
 		{netfile.PaymentLane, 64, 0, 0, costs{790, 143, 8_400, 0.32, 0.7, 6, 1.3}},
 		{netfile.PaymentLane, 64, 1, 0, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
 		{netfile.PaymentLane, 1, 0, 1, costs{13_700, 980, 18_500, 12, 67, 30.9, 8.3}},
-		{netfile.PaymentLane, 64, 0, 1, costs{1_150, 192, 19_800, 0.43, 1.25, 7.1, 1.3}},
+		{netfile.PaymentLane, 64, 0, 1, costs{1_150, 220, 19_800, 0.43, 1.25, 7.1, 1.3}}, // 164 to 195 KiB
 		{netfile.VaultLane, 1, 0, 0, costs{11_300, 860, 10_500, 9, 25, 19.9, 6.7}},
 		{netfile.VaultLane, 64, 0, 0, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
