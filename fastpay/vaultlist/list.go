@@ -85,6 +85,7 @@ type List struct {
 	feeTokens   []common.Address    // tokens whose transfer of fees is counted
 
 	gas, size, payout uint64
+	expected          uint64 // see [List.ExpectedGas]
 }
 
 // Signatures holds the validators' signatures of a list, by signer index. See [fastpay.Committee.SignList].
@@ -101,8 +102,8 @@ func (l *List) Add(qc *fastpay.QC, isNew bool) bool {
 	for _, c := range qc.Certificates() {
 		p := ProofOf(len(l.Payments), c)
 		next.Proofs = append(next.Proofs, p)
-		next.gas += gasProof + uint64(len(p.Path))*gasStep
-		next.size += sizeProof + 32*uint64(len(p.Path))
+		gas, size := gasProof+uint64(len(p.Path))*gasStep, sizeProof+32*uint64(len(p.Path))
+		next.gas, next.size, next.expected = next.gas+gas, next.size+size, next.expected+gas+size*gasByte
 	}
 	if !next.AddPayment(qc.Tx(), isNew) {
 		return false
@@ -125,6 +126,7 @@ func (l *List) AddPayment(tx *fastpay.Tx, isNew bool) bool {
 		next.feeTokens = append(l.feeTokens, e.Asset)
 	}
 	next.count(&e, len(payment.Signature), isNew, firstFee)
+	next.expected += ExpectedGas(tx, isNew)
 	if len(l.Payments) > 0 && (len(next.ids) > fastpay.MaxList || next.Gas() > cmp.Or(l.MaxGas, DefaultMaxGas) || next.bytes() > maxSettleInput) {
 		return false
 	}
@@ -166,3 +168,7 @@ func (l *List) bytes() uint64 { return sizeSettle + uint64(l.Committee.Len())*si
 func (l *List) Gas() uint64 {
 	return gasSettle + uint64(l.Committee.Len())*(gasMember+gasVote) + l.gas + l.payout + l.bytes()*gasByte
 }
+
+// ExpectedGas estimates the block space that the list's payments and their proofs take. It is less than [List.Gas], which
+// allows for the most expensive accounts and signatures.
+func (l *List) ExpectedGas() uint64 { return l.expected }

@@ -27,7 +27,7 @@ type batch struct {
 	hash     common.Hash
 	gas      uint64 // its limit
 	needs    uint64 // the part of the limit that its payments account for
-	expected uint64 // see [draft.expectedGas]
+	expected uint64 // see [vaultlist.List.ExpectedGas]
 	expires  uint64 // chain time
 	since    mark   // when it was sent, or last waited for other batches of the network
 	payments []*unsettled

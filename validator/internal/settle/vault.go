@@ -93,17 +93,6 @@ type draft struct {
 	useQCs   bool // no quorum cosigned, so each payment carries its QC
 }
 
-// expectedGas estimates the block space that a draft's list takes. With QCs it returns the upper bound.
-func (d *draft) expectedGas(list *vaultlist.List) (gas uint64) {
-	if d.useQCs {
-		return list.Gas()
-	}
-	for _, h := range d.payments {
-		gas += vaultlist.ExpectedGas(h.payment.tx, d.isNew(h.payment.tx))
-	}
-	return min(gas, list.Gas())
-}
-
 // submit sends batches from the front of the queue while the next blocks have room for them, and reports whether the node
 // accepted any.
 func (l *vaultBatcher) submit(ctx context.Context) (accepted bool) {
@@ -286,7 +275,7 @@ func (l *vaultBatcher) send(ctx context.Context, d *draft, list *vaultlist.List)
 		l.refused(d.payments, answer.result, answer.err)
 		return false
 	}
-	b := &batch{hash: hash, gas: gas, needs: list.Gas(), expected: d.expectedGas(list), since: l.mark(), expires: tx.ValidBefore}
+	b := &batch{hash: hash, gas: gas, needs: list.Gas(), expected: list.ExpectedGas(), since: l.mark(), expires: tx.ValidBefore}
 	for _, h := range d.payments {
 		h.result = answer.result
 		l.record(h)
