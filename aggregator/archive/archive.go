@@ -25,9 +25,6 @@ const (
 	maxCommit = 512
 	// maxCached is the number of parsed payments that are cached, about a minute's worth on a busy network.
 	maxCached = 8_192
-	// maxFinals is the number of final payments for which [Archive.HasFinal] does not read the store. It is twice the number that a
-	// validator keeps, and lists in a catch-up.
-	maxFinals = 131_072
 	// maxRecent is the number of payments whose latest change [Archive.Since] can return.
 	maxRecent = 16_384
 	// retainInterval is the time between retention checks while nothing changes.
@@ -107,7 +104,8 @@ func Open(cfg Config) (*Archive, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
 	}
-	finals, err := lru.New[fastpay.ID, bool](maxFinals)
+	// In a catch-up, a validator lists all the final payments that it keeps, and each of them is passed to HasFinal.
+	finals, err := lru.New[fastpay.ID, bool](2 * fastpay.DefaultBoardLimits().Settled)
 	if err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
 	}

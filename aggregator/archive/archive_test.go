@@ -221,7 +221,7 @@ func TestHasFinalDoesNotReadRecentPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		r := w.start()
-		txs := make([]*fastpay.Tx, 8_200)
+		txs := make([]*fastpay.Tx, archive.MaxCached+8)
 		for i := range txs {
 			txs[i] = w.tx(i)
 		}
