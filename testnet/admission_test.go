@@ -69,6 +69,7 @@ func (l *settlementLab) next(life uint64) *fastpay.Tx {
 		env = l.alice.after(l.last, common.Address{7}, 0)
 	}
 	if !l.regular {
+		copy(env.Recipient[1:], env.Sender[:])
 		binary.BigEndian.PutUint64(env.Recipient[12:], env.Seq)
 	}
 	env.Amount, env.Fee = *uint256.NewInt(1), l.Committee().Fees().Max()

@@ -3,7 +3,9 @@
 package testnet_test
 
 import (
+	"bytes"
 	"context"
+	"crypto/ecdsa"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -179,6 +181,47 @@ func TestBacklogDoesNotOutlastItsBatches(t *testing.T) {
 		l.finalized(l.certify(payments, 0))
 		require.EqualValues(l.t, 1+payments, submissions(l.t, l.dave)+submissions(l.t, l.Peer("edgar")))
 	})
+}
+
+// Each validator may send one batch regardless of its share, so a large committee sends more than slow blocks execute before
+// the batches expire. Those batches are replaced at the usual tip, and no payment is in two executed batches.
+func TestExpiredBatchesOfALargeCommitteeCostNothing(t *testing.T) {
+	t.Parallel()
+	var log batchLog
+	var payers []*ecdsa.PrivateKey
+	inSettlementLab(t, netfile.VaultLane, func(cfg *testnet.Config) {
+		cfg.Validators, cfg.MoreAccounts, cfg.BlockTime = 10, 30, 12*time.Second
+		payers = cfg.MoreKeys("alice")
+		log.record(cfg)
+	}, func(l *settlementLab) {
+		var payments []*fastpay.Tx // the last of each payer
+		for _, key := range payers {
+			l.alice.key, l.alice.address, l.last = key, crypto.PubkeyToAddress(key.PublicKey), nil
+			payments = append(payments, l.certify(20, 0))
+		}
+		for _, tx := range payments {
+			l.finalized(tx)
+		}
+		executed := l.executedInput(log.all())
+		for _, tx := range payments {
+			require.Equal(l.t, 1, bytes.Count(executed, tx.Envelope().Recipient.Bytes()), "batches with %s", tx.ID())
+		}
+		require.EqualValues(l.t, tempo.UsualTip, log.highestTip())
+	})
+}
+
+// executedInput returns the concatenated call data of the batches that are in a block.
+func (l *settlementLab) executedInput(batches []*tx76.Transaction) (input []byte) {
+	chain := l.Chain.Dial(tempo.Options{Now: time.Now})
+	defer chain.Close()
+	for _, tx := range batches {
+		receipts, err := chain.Receipts(l.ctx, []common.Hash{crypto.Keccak256Hash(tx.Encode())})
+		require.NoError(l.t, err)
+		if receipts[0].Found {
+			input = append(input, tx.Calls[0].Input...)
+		}
+	}
+	return input
 }
 
 // Other calls take a tenth of each block at a higher tip. Batches still fit at the usual tip.
