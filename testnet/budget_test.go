@@ -54,10 +54,10 @@ func TestBudgets(t *testing.T) {
 		budget      costs
 	}{
 		{netfile.PaymentLane, 1, 0, 0, costs{9_900, 730, 10_500, 8, 25, 19.9, 7.4}},
-		{netfile.PaymentLane, 64, 0, 0, costs{790, 143, 8_400, 0.32, 0.7, 6, 1.3}},
+		{netfile.PaymentLane, 64, 0, 0, costs{790, 125, 8_400, 0.32, 0.7, 6, 1.3}},
 		{netfile.PaymentLane, 64, 1, 0, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
 		{netfile.PaymentLane, 1, 0, 1, costs{13_700, 980, 18_500, 12, 67, 30.9, 8.3}},
-		{netfile.PaymentLane, 64, 0, 1, costs{1_150, 220, 19_800, 0.43, 1.25, 7.1, 1.3}}, // 164 to 195 KiB
+		{netfile.PaymentLane, 64, 0, 1, costs{1_100, 172, 18_000, 0.43, 1.25, 7.1, 1.3}},
 		{netfile.VaultLane, 1, 0, 0, costs{11_300, 860, 10_500, 9, 25, 19.9, 6.7}},
 		{netfile.VaultLane, 64, 0, 0, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
 	} {
@@ -91,6 +91,7 @@ type meteredNet struct {
 	accepted, final chan struct{} // Bob's messages
 	stored, syncs   atomic.Int64  // of all write-ahead logs
 	calls           atomic.Int64  // to the chain's nodes
+	dialed          atomic.Int64  // connections to those nodes
 }
 
 func startMetered(t *testing.T, ctx context.Context, lane netfile.Lane, payers, aggregators int) *meteredNet {
@@ -114,8 +115,13 @@ func startMetered(t *testing.T, ctx context.Context, lane netfile.Lane, payers, 
 }
 
 // countCalls counts JSON-RPC calls without decoding them, which would dominate the allocations.
+//
+// Each peer's calls have a slightly different latency, so that peers read a block one after the other. They share pools of
+// large buffers, and the allocations would otherwise depend on how many peers happen to hold one at once.
 func (n *meteredNet) countCalls(node http.Handler) http.Handler {
+	latency := time.Microsecond + time.Duration(n.dialed.Add(1))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		time.Sleep(latency)
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
