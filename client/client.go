@@ -45,6 +45,7 @@ type Client struct {
 	sender   *courier.Courier // submits own payments until a quorum has voted
 	settler  *settler
 	sharer   *share.Sharer
+	poller   *poller
 	guard    *signerGuard
 	notes    *notes.Post
 
@@ -73,7 +74,7 @@ func New(cfg Config) (c *Client, err error) {
 	}
 	c = &Client{cfg: cfg, address: crypto.PubkeyToAddress(cfg.Key.PublicKey), metrics: newMetrics(cfg.Registerer)}
 	c.lifetime, c.markClosed = context.WithCancel(context.Background())
-	c.kind = kindOf(c)
+	c.kind, c.poller = kindOf(c), newPoller(c)
 	c.assembly, err = peer.Assemble(p2p.RoleClient, replica.Config{
 		Rules: cfg.Rules, Limits: cfg.Board, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
@@ -194,7 +195,7 @@ func (c *Client) Run(ctx context.Context) error {
 
 func (c *Client) run(ctx context.Context) error {
 	defer c.markClosed()
-	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
+	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.poller.run, c.orders.Run, c.settler.run,
 		c.guard.run, // runs at once, so that later payments of other signers do not count as history
 		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },
 		func(ctx context.Context) error { return c.sharer.Run(ctx, c.node) },
@@ -248,9 +249,8 @@ func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (_
 		return stage, nil // also covers a payment that is only in the history on disk
 	}
 	if !c.subscribedTo(id) {
-		asking, stop := context.WithCancel(ctx)
+		stop := c.poller.add(id)
 		defer stop()
-		go c.poll(asking, id)
 	}
 	return c.replica.Await(ctx, id, func(at fastpay.Stage) bool { return at.Rank() >= want.Rank() || at.Terminal() })
 }
@@ -275,18 +275,6 @@ func (c *Client) Ask(ctx context.Context, id fastpay.ID) (err error) {
 	err = c.replica.Refresh(ctx, c.node, []fastpay.ID{id})
 	c.replica.AskNode()
 	return errors.Join(err, c.replica.Wait(ctx, func(b *fastpay.Board) bool { return !b.Asks(id) }))
-}
-
-// poll fetches a payment repeatedly until ctx ends, or until it turns out to involve one of the client's accounts.
-func (c *Client) poll(ctx context.Context, id fastpay.ID) {
-	for !c.subscribedTo(id) {
-		if err := c.replica.Refresh(ctx, c.node, []fastpay.ID{id}); err != nil && ctx.Err() == nil {
-			logger.Debugw("fetching a payment failed", "tx", id, "error", err)
-		}
-		if wake.Sleep(ctx, refreshInterval) != nil {
-			return
-		}
-	}
 }
 
 // WaitReady blocks until the client has seen the chain, and a quorum of validators is connected and has sent the
