@@ -3,6 +3,7 @@ package planner
 import (
 	"bytes"
 	"context"
+	"crypto/ecdsa"
 	"errors"
 	"testing"
 
@@ -25,7 +26,7 @@ func (n *batchNode) Read(_ context.Context, _ fastpay.Block, _ *fastpay.Committe
 		if lane.Sender == n.unreadable {
 			return nil, nil, errors.New("the account cannot be read")
 		}
-		read = append(read, fastpay.Account{Balance: *uint256.NewInt(100)})
+		read = append(read, fastpay.Account{Balance: *uint256.NewInt(100), Tip: lane.Genesis()})
 	}
 	return read, make([]error, len(transfers)), nil
 }
@@ -71,6 +72,59 @@ func TestFirstPaymentTakesOneRead(t *testing.T) {
 	_, err = turn.Decide(t.Context(), tx)
 	require.NoError(t, err)
 	require.Len(t, node.requests, 1)
+}
+
+// spendCredits expects an order from each of ten accounts, which have one credit each from different payers. It then plans and
+// decides the orders.
+func (w *world) spendCredits(t *testing.T, amount uint64, auto bool) {
+	orders := make(map[*ecdsa.PrivateKey]Order)
+	for i := range byte(10) {
+		key, err := crypto.ToECDSA(bytes.Repeat([]byte{100 + i}, 32))
+		require.NoError(t, err)
+		o := Order{From: crypto.PubkeyToAddress(key.PublicKey), To: bob, Asset: asset, Amount: *uint256.NewInt(amount), Parents: Parents{Auto: auto}}
+		if credit := w.creditTo(t, o.From, 1+i, 50, 1_600); !auto {
+			o.Parents.IDs = []fastpay.ID{credit}
+		}
+		orders[key] = o
+		t.Cleanup(w.Expect(o.From, o))
+	}
+	turn := w.pinAndTake(t, 2, 1_000)
+	defer turn.Release()
+	for key, o := range orders {
+		env, err := turn.Next(t.Context(), o.From, o)
+		require.NoError(t, err)
+		tx, err := w.cfg.Rules.SignTx(env, key)
+		require.NoError(t, err)
+		_, err = turn.Decide(t.Context(), tx)
+		require.NoError(t, err)
+	}
+}
+
+// The accounts are read together, then their payers, then the policies of the credits.
+func TestExpectedOrdersShareTheReadsOfTheirCredits(t *testing.T) {
+	for name, c := range map[string]struct {
+		amount   uint64
+		auto     bool
+		requests []int
+	}{
+		"named parents":        {150, false, []int{10, 10, 0}},
+		"selected parents":     {150, true, []int{10, 10, 0}},
+		"the balance suffices": {100, true, []int{10}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, node := newWorld(t), new(batchNode)
+			w.cfg.State = node
+			w.Planner = New(w.cfg)
+			w.spendCredits(t, c.amount, c.auto)
+			require.Equal(t, c.requests, node.requests)
+		})
+	}
+	t.Run("after a search", func(t *testing.T) {
+		w, node := searching(t)
+		w.spendCredits(t, 1, false)
+		require.Equal(t, 2, node.reads, "the credits have executed, so their policies do not matter")
+		require.Equal(t, []int{10, 10}, node.searches)
+	})
 }
 
 func TestUnreadableOrderFailsOnlyItsCaller(t *testing.T) {

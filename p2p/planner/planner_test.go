@@ -189,10 +189,16 @@ func TestDecisionIsPredicted(t *testing.T) {
 // credit adds a certified payment to alice from the account whose key repeats the given byte.
 func (w *world) credit(t *testing.T, from byte, amount, validBefore uint64) fastpay.ID {
 	t.Helper()
+	return w.creditTo(t, alice, from, amount, validBefore)
+}
+
+// creditTo is like credit for any payee.
+func (w *world) creditTo(t *testing.T, payee common.Address, from byte, amount, validBefore uint64) fastpay.ID {
+	t.Helper()
 	key, err := crypto.ToECDSA(bytes.Repeat([]byte{from}, 32))
 	require.NoError(t, err)
 	env := fastpay.Envelope{
-		ChainID: 1337, CommitteeID: w.committee.ID(), Asset: asset, Sender: crypto.PubkeyToAddress(key.PublicKey), Recipient: alice,
+		ChainID: 1337, CommitteeID: w.committee.ID(), Asset: asset, Sender: crypto.PubkeyToAddress(key.PublicKey), Recipient: payee,
 		Amount: *uint256.NewInt(amount), MaxFee: *uint256.NewInt(1_000), ValidBefore: validBefore,
 	}
 	env.Prev = env.Lane().Genesis()

@@ -90,9 +90,8 @@ func (p *Planner) complete(lanes []fastpay.Lane) (missing []Tip) {
 // searchFor returns a search for the needed tips. It includes those of expected orders, so that their callers share its requests.
 func (t *Turn) searchFor(needed []Tip, asOf uint64) *searchError {
 	s := &searchError{at: t.Block(), committee: t.committee, needed: needed, asOf: asOf}
-	for _, order := range t.planner.expected.list() {
-		lanes, _ := t.stateOf(order)
-		s.ahead = extend(s.ahead, 0, t.planner.complete(lanes), func(tip Tip) bool { return slices.Contains(needed, tip) })
+	for _, state := range t.expectedState() {
+		s.ahead = extend(s.ahead, 0, t.planner.complete(state.Lanes), func(tip Tip) bool { return slices.Contains(needed, tip) })
 	}
 	return s
 }
