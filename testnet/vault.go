@@ -119,6 +119,9 @@ func (n *Nodes) vaultSteps(ctx context.Context, f *netfile.File, creator *ecdsa.
 	}
 	var deposits []funding
 	for _, h := range holders {
+		if h.Units == 0 {
+			continue // the vault refuses an empty deposit
+		}
 		deposit, err := depositOf(f, h)
 		if err != nil {
 			return nil, err

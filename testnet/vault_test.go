@@ -39,3 +39,15 @@ func TestSceneInAVault(t *testing.T) {
 		require.Equal(t, seed%2 == 0, len(res.Attempts) > 0)
 	})
 }
+
+func TestVaultOpensWithAnEmptyAccount(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) { inVault(cfg); cfg.Clients[1].Balance = 0 })
+		defer v.close(t)
+		bob := v.Peer("bob")
+		balance, _, err := bob.Balance(ctx, bob.Client.Address())
+		require.NoError(t, err)
+		require.True(t, balance.IsZero())
+	})
+}
