@@ -51,30 +51,35 @@ func TestBudgets(t *testing.T) {
 		atOnce      int
 		down        int // validators: 0 or 1
 		aggregators int
+		dependent   bool // see [meteredNet.pay]
 		budget      costs
 	}{
-		{netfile.PaymentLane, 1, 0, 0, costs{9_900, 730, 10_500, 8, 25, 19.9, 7.4}},
-		{netfile.PaymentLane, 64, 0, 0, costs{790, 125, 8_400, 0.32, 0.7, 6, 1.3}},
-		{netfile.PaymentLane, 64, 1, 0, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
-		{netfile.PaymentLane, 1, 0, 1, costs{13_700, 980, 18_500, 12, 67, 30.9, 8.3}},
-		{netfile.PaymentLane, 64, 0, 1, costs{1_100, 172, 18_000, 0.43, 1.25, 7.1, 1.3}},
-		{netfile.VaultLane, 1, 0, 0, costs{11_300, 860, 10_500, 9, 25, 19.9, 6.7}},
-		{netfile.VaultLane, 64, 0, 0, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
+		{netfile.PaymentLane, 1, 0, 0, false, costs{9_900, 730, 10_500, 8, 25, 19.9, 7.4}},
+		{netfile.PaymentLane, 64, 0, 0, false, costs{790, 125, 8_400, 0.32, 0.7, 6, 1.3}},
+		{netfile.PaymentLane, 64, 1, 0, false, costs{1_030, 158, 8_400, 0.32, 0.55, 5, 1.45}},
+		{netfile.PaymentLane, 1, 0, 1, false, costs{13_700, 980, 18_500, 12, 67, 30.9, 8.3}},
+		{netfile.PaymentLane, 64, 0, 1, false, costs{1_100, 172, 18_000, 0.43, 1.25, 7.1, 1.3}},
+		{netfile.VaultLane, 1, 0, 0, false, costs{11_300, 860, 10_500, 9, 25, 19.9, 6.7}},
+		{netfile.VaultLane, 64, 0, 0, false, costs{835, 146, 8_800, 0.34, 0.7, 6, 0.2}},
+		{netfile.PaymentLane, 64, 0, 0, true, costs{1_080, 168, 9_800, 0.37, 0.75, 6.3, 1.9}},
+		{netfile.VaultLane, 64, 0, 0, true, costs{1_370, 228, 9_800, 0.41, 0.75, 6.3, 0.3}},
 	} {
-		t.Run(fmt.Sprintf("%s, %d at once, %d down, %d aggregators", tc.lane, tc.atOnce, tc.down, tc.aggregators), func(t *testing.T) {
+		name := fmt.Sprintf("%s, %d at once, %d down, %d aggregators, dependent %t", tc.lane, tc.atOnce, tc.down, tc.aggregators, tc.dependent)
+		t.Run(name, func(t *testing.T) {
 			runtime.GC()
 			inBubble(t, func(t *testing.T, ctx context.Context) {
 				const rounds = 16
 				n := startMetered(t, ctx, tc.lane, tc.atOnce, tc.aggregators)
 				defer n.close(t)
+				n.dependent = tc.dependent
 				if tc.down > 0 {
 					require.NoError(t, n.Remove("grace"))
 				}
 				n.payRounds(t, ctx, 2) // an account's first payments cost more
 				before := n.costs(t)
-				n.payRounds(t, ctx, rounds)
+				payments := n.payRounds(t, ctx, rounds)
 				for i, total := range n.costs(t) {
-					each := (total - before[i]) / float64(rounds*tc.atOnce)
+					each := (total - before[i]) / float64(payments)
 					t.Logf("%s: %.2f", costNames[i], each)
 					assert.Positive(t, each, "%s are not counted", costNames[i])
 					assert.LessOrEqual(t, each, tc.budget[i], "%s per payment", costNames[i])
@@ -87,8 +92,9 @@ func TestBudgets(t *testing.T) {
 // meteredNet has four validators, and counts the work for payments from Alice's accounts to Bob.
 type meteredNet struct {
 	*virtual
-	payers          []common.Address
-	accepted, final chan struct{} // Bob's messages
+	payers, relays  []common.Address // further accounts of Alice and of Bob
+	dependent       bool
+	accepted, final chan struct{} // the payees' messages
 	stored, syncs   atomic.Int64  // of all write-ahead logs
 	calls           atomic.Int64  // to the chain's nodes
 	dialed          atomic.Int64  // connections to those nodes
@@ -102,6 +108,9 @@ func startMetered(t *testing.T, ctx context.Context, lane netfile.Lane, payers, 
 		cfg.Clients, cfg.MoreAccounts = cfg.Clients[:2], payers
 		for _, key := range cfg.MoreKeys("alice") {
 			n.payers = append(n.payers, crypto.PubkeyToAddress(key.PublicKey))
+		}
+		for _, key := range cfg.MoreKeys("bob") {
+			n.relays = append(n.relays, crypto.PubkeyToAddress(key.PublicKey))
 		}
 		cfg.FS = func(string) vfs.FS { return meteredDisk{vfs.NewMem(), n} }
 		cfg.EditClient = func(_ string, c *client.Config) {
@@ -144,8 +153,8 @@ func (n *meteredNet) Deliver(_ context.Context, _ fastpay.ID, m orders.Message) 
 	return nil
 }
 
-// payRounds makes all payers pay at once in each round, and returns when all payments are final.
-func (n *meteredNet) payRounds(t *testing.T, ctx context.Context, rounds int) {
+// payRounds makes all payers pay at once in each round, and returns the number of payments when all are final.
+func (n *meteredNet) payRounds(t *testing.T, ctx context.Context, rounds int) int {
 	await := func(messages chan struct{}, count int) {
 		for range count {
 			select {
@@ -156,19 +165,41 @@ func (n *meteredNet) payRounds(t *testing.T, ctx context.Context, rounds int) {
 		}
 		synctest.Wait()
 	}
-	alice, bob := n.Peer("alice").Client, n.Peer("bob").Client.Address()
+	perRound := len(n.payers)
+	if n.dependent {
+		perRound *= 2
+	}
 	for range rounds {
 		var paying errgroup.Group
-		for _, from := range n.payers {
-			paying.Go(func() error {
-				_, err := alice.Pay(ctx, client.Order{From: from, To: bob, Asset: testnet.Asset, Amount: *uint256.NewInt(1)})
-				return err
-			})
+		for i := range n.payers {
+			paying.Go(func() error { return n.pay(ctx, i) })
 		}
 		require.NoError(t, paying.Wait())
-		await(n.accepted, len(n.payers))
+		await(n.accepted, perRound)
 	}
-	await(n.final, rounds*len(n.payers))
+	await(n.final, rounds*perRound)
+	return rounds * perRound
+}
+
+// pay makes a payer pay Bob. With dependent payments it pays its relay instead, which cites the QC to pay Alice.
+func (n *meteredNet) pay(ctx context.Context, payer int) error {
+	alice, bob := n.Peer("alice").Client, n.Peer("bob").Client
+	order := client.Order{From: n.payers[payer], To: bob.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(1)}
+	if !n.dependent {
+		_, err := alice.Pay(ctx, order)
+		return err
+	}
+	order.To = n.relays[payer]
+	parent, err := alice.Pay(ctx, order)
+	if err != nil {
+		return err
+	}
+	if _, err := bob.Wait(ctx, parent, fastpay.StageCertified); err != nil {
+		return err
+	}
+	order.From, order.To, order.Parents = order.To, alice.Address(), client.Parents{IDs: []fastpay.ID{parent}}
+	_, err = bob.Pay(ctx, order)
+	return err
 }
 
 // costs returns the totals so far.
