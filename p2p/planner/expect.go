@@ -23,7 +23,8 @@ func (p *Planner) Expect(from common.Address, o Order) (done func()) {
 		return func() {}
 	}
 	t := fastpay.Transfer{Asset: o.Asset, Sender: from, Recipient: o.To}
-	o.Parents.IDs = slices.Clone(o.Parents.IDs) // another turn may still read them after done
+	// The order has not been checked yet, and another turn may still read its parents after done.
+	o.Parents.IDs = slices.Clone(o.Parents.IDs[:min(len(o.Parents.IDs), fastpay.MaxParents)])
 	p.expected.add(t, o)
 	return func() { p.expected.remove(t) }
 }
