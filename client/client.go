@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client/internal/noteindex"
+	"github.com/allegro-p2p/allegro/client/internal/poller"
 	"github.com/allegro-p2p/allegro/client/internal/share"
 	"github.com/allegro-p2p/allegro/client/internal/window"
 	"github.com/allegro-p2p/allegro/client/notes"
@@ -45,7 +46,7 @@ type Client struct {
 	sender   *courier.Courier // submits own payments until a quorum has voted
 	settler  *settler
 	sharer   *share.Sharer
-	poller   *poller
+	poller   *poller.Poller
 	guard    *signerGuard
 	notes    *notes.Post
 
@@ -74,7 +75,7 @@ func New(cfg Config) (c *Client, err error) {
 	}
 	c = &Client{cfg: cfg, address: crypto.PubkeyToAddress(cfg.Key.PublicKey), metrics: newMetrics(cfg.Registerer)}
 	c.lifetime, c.markClosed = context.WithCancel(context.Background())
-	c.kind, c.poller = kindOf(c), newPoller(c)
+	c.kind, c.poller = kindOf(c), poller.New(c.subscribedTo)
 	c.assembly, err = peer.Assemble(p2p.RoleClient, replica.Config{
 		Rules: cfg.Rules, Limits: cfg.Board, Chain: cfg.Chain, Store: cfg.Store,
 		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
@@ -195,9 +196,10 @@ func (c *Client) Run(ctx context.Context) error {
 
 func (c *Client) run(ctx context.Context) error {
 	defer c.markClosed()
-	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.poller.run, c.orders.Run, c.settler.run,
+	tasks := append(c.kind.tasks(), c.followChain, c.runRefresh, c.orders.Run, c.settler.run,
 		c.guard.run, // runs at once, so that later payments of other signers do not count as history
 		func(ctx context.Context) error { return c.sender.Run(ctx, c.node) },
+		func(ctx context.Context) error { return c.poller.Run(ctx, c.lookUp) },
 		func(ctx context.Context) error { return c.sharer.Run(ctx, c.node) },
 		func(ctx context.Context) error { return c.notes.Run(ctx, c.node) },
 	)
@@ -249,7 +251,7 @@ func (c *Client) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (_
 		return stage, nil // also covers a payment that is only in the history on disk
 	}
 	if !c.subscribedTo(id) {
-		stop := c.poller.add(id)
+		stop := c.poller.Add(id)
 		defer stop()
 	}
 	return c.replica.Await(ctx, id, func(at fastpay.Stage) bool { return at.Rank() >= want.Rank() || at.Terminal() })
@@ -275,6 +277,13 @@ func (c *Client) Ask(ctx context.Context, id fastpay.ID) (err error) {
 	err = c.replica.Refresh(ctx, c.node, []fastpay.ID{id})
 	c.replica.AskNode()
 	return errors.Join(err, c.replica.Wait(ctx, func(b *fastpay.Board) bool { return !b.Asks(id) }))
+}
+
+// lookUp fetches payments from the connected validators. The poller tries again after a failure.
+func (c *Client) lookUp(ctx context.Context, ids []fastpay.ID) {
+	if err := c.replica.Refresh(ctx, c.node, ids); err != nil && ctx.Err() == nil {
+		logger.Debugw("fetching awaited payments failed", "payments", len(ids), "error", err)
+	}
 }
 
 // WaitReady blocks until the client has seen the chain, and a quorum of validators is connected and has sent the
