@@ -1,6 +1,9 @@
 package fastpay
 
-import "testing"
+import (
+	"math/bits"
+	"testing"
+)
 
 // Apart from signatures, garbage collection is most of a busy peer's work. Each bound is the current count plus one.
 func TestHotPathsAllocateLittle(t *testing.T) {
@@ -44,6 +47,27 @@ func TestHotPathsAllocateLittle(t *testing.T) {
 		if got := testing.AllocsPerRun(100, tc.do) / float64(tc.each); got > tc.most {
 			t.Errorf("%s allocates %.2f times a payment, at most %.2f are expected", tc.name, got, tc.most)
 		}
+	}
+}
+
+// Peers walk the closure of every dependent payment under the Board's lock. A walk allocates only its result.
+func TestClosureWalksReuseTheirMemory(t *testing.T) {
+	n := newNetwork4(t)
+	board := n.newBoard(nil)
+	var chain []*Tx
+	for i := range MaxDepth {
+		edits := []change{citing(chain[max(i-1, 0):]...)}
+		if i >= 4 {
+			edits = append(edits, on(chain[i-4]))
+		}
+		chain = append(chain, n.pay(t, i%4, (i+1)%4, 1, edits...))
+		noError(t, board.AddQC(n.qc(t, chain[i])))
+	}
+	var order []*Tx
+	walk := testing.AllocsPerRun(10, func() { order, _ = board.PendingClosure(chain[MaxDepth-1].ID()) })
+	equal(t, "payments", len(order), MaxDepth)
+	if doublings := bits.Len(MaxDepth); int(walk) > doublings {
+		t.Errorf("a walk allocates %v times, but its result requires only %d", walk, doublings)
 	}
 }
 

@@ -74,6 +74,7 @@ type Board struct {
 	chain   chainRecords
 	paths   pathCache
 	walks   laneWalks
+	spare   visited // see takeVisited
 	dropped Dropped
 
 	logging bool

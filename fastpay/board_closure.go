@@ -37,7 +37,7 @@ type closure struct {
 	// cover is set if balances decide which citations are needed. Otherwise all of them are.
 	cover *cover
 
-	done     map[ID]bool // false if the payment's closure is incomplete
+	done     visited
 	order    []*Tx
 	gaps     bool      // a cited payment could not be included
 	tooLarge bool      // there are more than max payments
@@ -67,43 +67,68 @@ func (c closure) resolve(id ID) (order []*Tx, complete bool) {
 
 // of walks the closure of a payment.
 func (c *closure) of(id ID) (order []*Tx, complete bool) {
-	c.done = make(map[ID]bool)
+	c.done = c.board.takeVisited()
+	defer c.board.recycle(c.done)
 	if !c.visit(id) {
 		return nil, false
 	}
 	return c.order, true
 }
 
+// visited holds the payments that a walk has reached. The value is false if a payment's closure is incomplete.
+type visited map[*record]bool
+
+// maxRecycled bounds the size of a recycled set, because clearing a map takes as long as its largest size requires.
+const maxRecycled = 256
+
+// takeVisited returns an empty set, with the memory of an earlier walk if possible.
+func (b *Board) takeVisited() visited {
+	v := b.spare
+	if b.spare = nil; v == nil {
+		return make(visited)
+	}
+	return v
+}
+
+// recycle keeps the set of a finished walk for takeVisited.
+func (b *Board) recycle(v visited) {
+	if len(v) <= maxRecycled {
+		clear(v)
+		b.spare = v
+	}
+}
+
 // visit adds a payment after all that it depends on, and reports false if it cannot.
 func (c *closure) visit(id ID) bool {
-	path, lowest, ok := c.pendingPath(id)
+	var short [8]*record // keeps most paths off the heap
+	path, lowest, ok := c.pendingPath(short[:0], id)
 	for i := len(path) - 1; i >= 0; i-- {
 		rec := path[i]
-		if _, seen := c.done[rec.tx.id]; seen && ok {
-			ok = c.done[rec.tx.id] // it was already visited as a dependency of a credit
+		if _, seen := c.done[rec]; seen && ok {
+			ok = c.done[rec] // it was already visited as a dependency of a credit
 			continue
 		}
-		c.done[rec.tx.id] = ok
+		c.done[rec] = ok
 		if ok = ok && c.add(rec, lowest && i == len(path)-1); !ok {
-			c.done[rec.tx.id] = false
+			c.done[rec] = false
 			c.failed = append(c.failed, rec)
 		}
 	}
 	return ok
 }
 
-// pendingPath returns a payment and its pending predecessors that are not in the closure yet, the highest first. lowest
-// reports whether the last of them is the first pending payment of its lane. ok is false if the path cannot be completed.
-func (c *closure) pendingPath(id ID) (path []*record, lowest, ok bool) {
+// pendingPath fills the empty path with a payment and its pending predecessors that are not in the closure yet, the highest first.
+// lowest reports whether the last of them is the first pending payment of its lane. ok is false if the path cannot be completed.
+func (c *closure) pendingPath(path []*record, id ID) (_ []*record, lowest, ok bool) {
 	b := c.board
 	for {
-		if complete, seen := c.done[id]; seen {
-			return path, false, complete
-		}
 		rec, held := b.records[id]
+		complete, seen := c.done[rec]
 		switch {
 		case !held:
 			return path, false, false
+		case seen:
+			return path, false, complete
 		case rec.slotUsed(), c.known != nil && c.known(id):
 			return path, false, true
 		case !rec.certified, c.alone && !rec.settlesAlone(), b.outlivesEpoch(rec):
@@ -346,16 +371,14 @@ func AtHome(order []*Tx, c *Committee, member int) []*Tx {
 // Depth returns the length of the longest chain of dependencies before the last payment of a closure, and the chain
 // time at which the first payment of the closure expires. order is a non-empty result of [Board.PendingClosure].
 func Depth(order []*Tx) (depth int, expires uint64) {
-	below := make(map[ID]int, len(order))
+	chain := make(map[ID]int, len(order)) // the length of the longest chain that ends with a payment
 	expires = order[0].env.ValidBefore
 	for _, tx := range order {
-		depth = 0
-		for _, id := range append([]ID{tx.env.Prev}, tx.env.Parents...) {
-			if d, pending := below[id]; pending {
-				depth = max(depth, d+1)
-			}
+		depth = chain[tx.env.Prev]
+		for _, id := range tx.env.Parents {
+			depth = max(depth, chain[id])
 		}
-		below[tx.id] = depth
+		chain[tx.id] = depth + 1
 		expires = min(expires, tx.env.ValidBefore)
 	}
 	return depth, expires

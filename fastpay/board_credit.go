@@ -51,7 +51,7 @@ func (b *Board) citesOpenCredit(rec *record) (cites, whole bool) {
 // holdingCovers reports whether the holding of a payment's lane pays for the payment and its predecessors.
 func (b *Board) holdingCovers(rec *record) bool {
 	var payer flow
-	h, c := rec.lane.holding, closure{board: b, done: make(map[ID]bool)}
+	h, c := rec.lane.holding, closure{board: b, done: make(visited)}
 	for ; rec != nil; rec = rec.lane.predecessor(rec) {
 		payer.out.Add(&payer.out, new(rec.tx.env.Debit()))
 		c.countArrived(&payer, rec)

@@ -28,9 +28,8 @@ type laneWalk struct {
 // laneWalks holds the last walk of each lane, for one state of the chain.
 type laneWalks struct {
 	byLane map[*laneRecords]laneWalk
-	done   map[ID]bool // memory for the next walk
-	chain  uint64      // see [revision]
-	end    uint64      // of the epoch, which a succession can shorten
+	chain  uint64 // see [revision]
+	end    uint64 // of the epoch, which a succession can shorten
 }
 
 // SummarizeClosure examines the closure of a payment, which is incomplete if it has more than max payments. Between two
@@ -60,7 +59,7 @@ func (b *Board) reuseWalk(id ID, max int) []*Tx {
 		return nil
 	}
 	if chain, end := b.revision().chain, b.rules.End(rec.committee); b.walks.chain != chain || b.walks.end != end {
-		b.walks = laneWalks{make(map[*laneRecords]laneWalk), make(map[ID]bool), chain, end}
+		b.walks = laneWalks{make(map[*laneRecords]laneWalk), chain, end}
 	}
 	w, found := b.walks.byLane[rec.lane]
 	if !found || rec.tx.env.Restart != w.order[0].env.Restart || rec.tx.env.Seq < w.order[0].env.Seq {
@@ -68,9 +67,9 @@ func (b *Board) reuseWalk(id ID, max int) []*Tx {
 	}
 	known, index := len(w.order), rec.tx.env.Seq-w.order[0].env.Seq
 	top := w.order[known-1].id
-	clear(b.walks.done)
-	b.walks.done[top] = true
-	c := closure{board: b, max: max, alone: true, cover: w.cover, order: w.order, done: b.walks.done}
+	c := closure{board: b, max: max, alone: true, cover: w.cover, order: w.order, done: b.takeVisited()}
+	defer b.recycle(c.done)
+	c.done[b.records[top]] = true
 	delete(b.walks.byLane, rec.lane) // a walk that fails has changed the cover
 	if index >= uint64(known) && !(c.visit(id) && uint64(len(c.order)) == index+1 && c.order[known].env.Prev == top) {
 		return nil

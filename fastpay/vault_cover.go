@@ -82,11 +82,11 @@ func (p *flow) covered(h *holding) bool {
 func (c *closure) countArrived(p *flow, rec *record) {
 	for _, id := range rec.tx.env.Parents {
 		q := c.board.records[id]
-		if q == nil || c.done[id] || !q.usedAfter(rec.lane.holding.at.Number) || !q.use().settled(q.tx) {
+		if q == nil || c.done[q] || !q.usedAfter(rec.lane.holding.at.Number) || !q.use().settled(q.tx) {
 			continue
 		}
 		if q.credits(rec) {
-			c.done[id] = true
+			c.done[q] = true
 			p.arrived.Add(&p.arrived, &q.tx.env.Amount)
 		}
 	}

@@ -268,7 +268,7 @@ const maxDepthSeen = fastpay.MaxDepth + 1
 // depth returns the number of certified but unexecuted payments that a certified payment depends on, up to
 // maxDepthSeen.
 func (r *Replica) depth(i fastpay.Item) int {
-	if below, alone := i.Below(); alone {
+	if below, alone := i.Below(); alone || below >= maxDepthSeen {
 		return min(below, maxDepthSeen)
 	}
 	if _, complete := r.board.Deadline(i.ID()); !complete {
