@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -25,7 +26,7 @@ func pace(ctx context.Context, rate float64, d time.Duration, start func(i int, 
 	for i := range int(rate * d.Seconds()) {
 		intended := begin.Add(time.Duration(float64(i) / rate * float64(time.Second)))
 		if err := alarm.Wait(intended); err != nil {
-			return errors.Join(ctx.Err(), err)
+			return cmp.Or(ctx.Err(), err) // cancellation closes the alarm
 		}
 		if !start(i, intended) {
 			break
