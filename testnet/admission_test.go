@@ -80,14 +80,22 @@ func (l *settlementLab) next(life uint64) *fastpay.Tx {
 	return l.last
 }
 
-// certify delivers the QCs of Alice's next payments to Dave, and returns the last payment. Validators retry the
-// payments that they refuse.
+// certify is like certifyEach, but returns only the last payment.
 func (l *settlementLab) certify(count int, life uint64) *fastpay.Tx {
+	l.t.Helper()
+	l.certifyEach(count, life)
+	return l.last
+}
+
+// certifyEach delivers the QCs of Alice's next payments to Dave, and returns the payments. Validators retry the
+// payments that they refuse.
+func (l *settlementLab) certifyEach(count int, life uint64) (payments []*fastpay.Tx) {
 	l.t.Helper()
 	for count > 0 {
 		var some []fastpay.Payment
 		for ; count > 0 && len(some) < 25; count-- {
-			some = append(some, fastpay.Payment{Tx: l.next(life)})
+			tx := l.next(life)
+			some, payments = append(some, fastpay.Payment{Tx: tx}), append(payments, tx)
 		}
 		for _, p := range l.running() {
 			_, err := l.courier.Submit(l.ctx, p.Node.ID(), some)
@@ -95,7 +103,7 @@ func (l *settlementLab) certify(count int, life uint64) *fastpay.Tx {
 		}
 		waitBoard(l.t, l.ctx, l.dave, "the QC", func(b *fastpay.Board) bool { return b.Proved(l.last.ID()) })
 	}
-	return l.last
+	return payments
 }
 
 func (l *settlementLab) running() []*testnet.Peer {

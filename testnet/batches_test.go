@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/ecdsa"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -194,34 +195,37 @@ func TestExpiredBatchesOfALargeCommitteeCostNothing(t *testing.T) {
 		payers = cfg.MoreKeys("alice")
 		log.record(cfg)
 	}, func(l *settlementLab) {
-		var payments []*fastpay.Tx // the last of each payer
+		var payments []*fastpay.Tx
 		for _, key := range payers {
 			l.alice.key, l.alice.address, l.last = key, crypto.PubkeyToAddress(key.PublicKey), nil
-			payments = append(payments, l.certify(20, 0))
+			payments = append(payments, l.certifyEach(20, 0)...)
 		}
 		for _, tx := range payments {
 			l.finalized(tx)
 		}
-		executed := l.executedInput(log.all())
+		sent := log.all()
+		executed := l.executedInputs(sent)
+		require.Less(l.t, len(executed), len(sent), "no batch expired")
+		input := slices.Concat(executed...)
 		for _, tx := range payments {
-			require.Equal(l.t, 1, bytes.Count(executed, tx.Envelope().Recipient.Bytes()), "batches with %s", tx.ID())
+			require.Equal(l.t, 1, bytes.Count(input, tx.Envelope().Recipient.Bytes()), "batches with %s", tx.ID())
 		}
 		require.EqualValues(l.t, tempo.UsualTip, log.highestTip())
 	})
 }
 
-// executedInput returns the concatenated call data of the batches that are in a block.
-func (l *settlementLab) executedInput(batches []*tx76.Transaction) (input []byte) {
+// executedInputs returns the call data of the batches that are in a block.
+func (l *settlementLab) executedInputs(batches []*tx76.Transaction) (inputs [][]byte) {
 	chain := l.Chain.Dial(tempo.Options{Now: time.Now})
 	defer chain.Close()
 	for _, tx := range batches {
 		receipts, err := chain.Receipts(l.ctx, []common.Hash{crypto.Keccak256Hash(tx.Encode())})
 		require.NoError(l.t, err)
 		if receipts[0].Found {
-			input = append(input, tx.Calls[0].Input...)
+			inputs = append(inputs, tx.Calls[0].Input)
 		}
 	}
-	return input
+	return inputs
 }
 
 // Other calls take a tenth of each block at a higher tip. Batches still fit at the usual tip.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
@@ -31,6 +32,13 @@ type batch struct {
 	expires  uint64 // chain time
 	since    mark   // when it was sent, or last waited for other batches of the network
 	payments []*unsettled
+}
+
+// addAccounts adds the payers and payees of the batch to a set.
+func (b *batch) addAccounts(set map[fastpay.Lane]bool) {
+	for _, u := range b.payments {
+		set[u.tx.Lane()], set[payeeOf(u.tx)] = true, true
+	}
 }
 
 // window returns the bound on the expected gas of all validators' pending batches. It is two blocks, because a batch that is sent
@@ -134,11 +142,32 @@ func (l *vaultBatcher) extendWait() {
 	if l.load.included < vaultlist.BlockGas/3 {
 		return
 	}
+	l.requeueExpired()
 	for _, b := range l.pending {
-		if b.expires > l.head.Time && !slices.ContainsFunc(b.payments, func(u *unsettled) bool { return l.timeLeft(u) <= l.cfg.urgency() }) {
+		if !slices.ContainsFunc(b.payments, func(u *unsettled) bool { return l.timeLeft(u) <= l.cfg.urgency() }) {
 			b.since = l.mark()
 		}
 	}
+}
+
+// requeueExpired ends the expired batches, and the later ones that may depend on them. The others stay pending, because the chain
+// would charge for both them and their replacements.
+func (l *vaultBatcher) requeueExpired() {
+	var ended, waiting []*batch
+	accounts := make(map[fastpay.Lane]bool)
+	for _, b := range l.pending {
+		if b.expires <= l.head.Time || slices.ContainsFunc(b.payments, func(u *unsettled) bool { return accounts[u.tx.Lane()] }) {
+			b.addAccounts(accounts)
+			ended = append(ended, b)
+		} else {
+			waiting = append(waiting, b)
+		}
+	}
+	for _, b := range slices.Backward(ended) {
+		l.requeue(b)
+		l.missed = b.gas
+	}
+	l.pending = waiting
 }
 
 // halve makes the next batches half as large as one with the given gas limit.

@@ -1,8 +1,10 @@
 package settle
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/stretchr/testify/require"
 )
@@ -40,4 +42,36 @@ func TestTipRisesWhileSmallerBatchesGetIn(t *testing.T) {
 		l.reprice(t.Context(), &c.first)
 		require.Equal(t, c.want, l.raise.Load(), name)
 	}
+}
+
+// A batch expires behind the network's own payments. Only the batches that need its nonces or its money are replaced with it.
+func TestExpiredBatchEndsOnlyItsDependents(t *testing.T) {
+	s := newSettling(t)
+	l := &vaultBatcher{Settler: s.Settler, maxGas: vaultlist.DefaultMaxGas}
+	l.head.Time, l.load.included = 100, vaultlist.BlockGas
+	send := func(expires uint64, payer, payee int) *batch {
+		env := s.tx(payer, uint64(len(l.pending)), "").Envelope()
+		env.Recipient = s.tx(payee, 0, "").Sender()
+		tx, err := s.cfg.Rules.SignTx(env, s.key("payer", payer))
+		require.NoError(t, err)
+		u := &unsettled{tx: tx, deadline: 5_000, turn: l.mark(), sent: l.mark()}
+		b := &batch{gas: vaultlist.DefaultMaxGas, expires: expires, since: l.mark(), payments: []*unsettled{u}}
+		l.open[tx.ID()], l.pending = u, append(l.pending, b)
+		return b
+	}
+	expired := send(100, 1, 2)
+	unrelated := send(101, 3, 4)
+	successor := send(101, 1, 5)
+	funded := send(101, 2, 6)
+	fundedInTurn := send(101, 6, 7)
+	samePayee := send(101, 8, 2)
+
+	l.extendWait()
+	require.Equal(t, []*batch{unrelated, samePayee}, l.pending)
+	var want []*unsettled
+	for _, b := range []*batch{expired, successor, funded, fundedInTurn} {
+		want = append(want, b.payments...)
+	}
+	require.Equal(t, want, slices.Collect(l.ready()))
+	require.EqualValues(t, vaultlist.DefaultMaxGas, l.maxGas, "the blocks had room for whole batches")
 }

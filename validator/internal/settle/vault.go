@@ -230,9 +230,7 @@ func (l *vaultBatcher) simulate(ctx context.Context, d *draft, list *vaultlist.L
 	// The simulation does not see pending batches, which may bring an account's earlier payments or its money.
 	awaited := make(map[fastpay.Lane]bool)
 	for _, b := range l.pending {
-		for _, u := range b.payments {
-			awaited[u.tx.Lane()], awaited[payeeOf(u.tx)] = true, true
-		}
+		b.addAccounts(awaited)
 	}
 	for i, r := range results {
 		switch h := d.payments[i]; {
