@@ -111,13 +111,18 @@ func (s *vaultNetwork) send(from *ecdsa.PrivateKey, gas uint64, calls ...tx76.Ca
 // succeeded waits until a block includes a transaction, and reports whether it succeeded.
 func (s *vaultNetwork) succeeded(hash common.Hash) bool {
 	s.t.Helper()
-	var receipt *types.Receipt
+	return s.receipt(hash).Status == types.ReceiptStatusSuccessful
+}
+
+// receipt waits for a transaction's receipt.
+func (s *vaultNetwork) receipt(hash common.Hash) (receipt *types.Receipt) {
+	s.t.Helper()
 	s.until("a receipt", func() (found bool) {
 		var err error
 		receipt, err = s.eth.TransactionReceipt(s.ctx, hash)
 		return err == nil
 	})
-	return receipt.Status == types.ReceiptStatusSuccessful
+	return receipt
 }
 
 // version returns the version of the network's contract.

@@ -168,3 +168,20 @@ func TestVaultGasOfPayouts(t *testing.T) {
 		s.outside(map[string]uint64{payee.Name: 1})
 	}
 }
+
+// Validators limit their pending batches by the expected gas. For a batch with QCs, it is close to what the chain charges.
+func TestVaultExpectedGasOfQCs(t *testing.T) {
+	t.Parallel()
+	s := inVault(t, nil)
+	s.swallow(true)
+	list := new(vaultlist.List)
+	for range 10 {
+		qc, err := s.Peer("bob").Client.QC(s.pay("alice", "bob", 1))
+		require.NoError(t, err)
+		require.True(t, list.Add(qc, false))
+	}
+	receipt := s.receipt(s.settle(s.payer, list))
+	s.balances(map[string]uint64{"alice": 5, "bob": 15, "carol": 5})
+	t.Logf("used %d gas, expected %d, limit %d", receipt.GasUsed, list.ExpectedGas(), list.Gas())
+	require.InEpsilon(t, receipt.GasUsed, list.ExpectedGas(), 0.25)
+}
