@@ -165,7 +165,7 @@ func (l *vaultBatcher) requeueExpired() {
 	}
 	for _, b := range slices.Backward(ended) {
 		l.requeue(b)
-		l.missed = b.gas
+		l.missed = b.gas // other parties may have taken most of the blocks
 	}
 	l.pending = waiting
 }
