@@ -66,7 +66,9 @@ func TestExpiredBatchEndsOnlyItsDependents(t *testing.T) {
 	fundedInTurn := send(101, 6, 7)
 	samePayee := send(101, 8, 2)
 
-	l.extendWait()
+	s.now, l.head.Number = s.now.Add(l.turnLength()), l.head.Number+2 // a turn has passed
+	l.headSeen = s.now
+	l.review(t.Context())
 	require.Equal(t, []*batch{unrelated, samePayee}, l.pending)
 	var want []*unsettled
 	for _, b := range []*batch{expired, successor, funded, fundedInTurn} {
@@ -74,4 +76,5 @@ func TestExpiredBatchEndsOnlyItsDependents(t *testing.T) {
 	}
 	require.Equal(t, want, slices.Collect(l.ready()))
 	require.EqualValues(t, vaultlist.DefaultMaxGas, l.maxGas, "the blocks had room for whole batches")
+	require.Equal(t, expired.gas, l.missed, "the tip may still have to rise")
 }
