@@ -112,6 +112,17 @@ func (w *world) showBlock(c *Client, number, at uint64) {
 	c.planner.Pin(b, nil, false, time.Now())
 }
 
+// outcome returns the result of a payment's execution in a block.
+func (w *world) outcome(tx *fastpay.Tx, block uint64, succeeds bool) tx76.Outcome {
+	env := tx.Envelope()
+	o := tx76.Outcome{Sender: env.Sender, NonceKey: tx.Lane().NonceKey(w.committee), Nonce: env.Seq, BlockNumber: block, Attempted: tx.ID()}
+	if succeeds {
+		o.Success, o.Plain, o.Attempted = true, 1, fastpay.ID{}
+		o.Transfers = []tx76.MemoTransfer{{Token: asset, From: env.Sender, To: env.Recipient, Amount: env.Amount, Memo: tx.ID()}}
+	}
+	return o
+}
+
 // vote returns a validator's vote from a batch of the given size. A larger batch has a longer Merkle path.
 func (w *world) vote(signer int, id fastpay.ID, size int) *fastpay.Certificate {
 	w.t.Helper()

@@ -85,12 +85,8 @@ func (s *shop) certified(payer int, amount uint64, number string) *fastpay.Tx {
 // block adds a block in which a payment succeeds or fails. A block that is not final is replaced by the next.
 func (s *shop) block(tx *fastpay.Tx, succeeds, final bool) {
 	s.clock.Add(1)
-	env, number := tx.Envelope(), s.height+1
-	o := tx76.Outcome{Sender: env.Sender, NonceKey: tx.Lane().NonceKey(s.w.committee), Nonce: env.Seq, BlockNumber: number, Attempted: tx.ID()}
-	if succeeds {
-		o.Success, o.Plain, o.Attempted = true, 1, fastpay.ID{}
-		o.Transfers = []tx76.MemoTransfer{{Token: asset, From: env.Sender, To: env.Recipient, Amount: env.Amount, Memo: tx.ID()}}
-	}
+	number := s.height + 1
+	o := s.w.outcome(tx, number, succeeds)
 	v := fastpay.ChainView{Latest: fastpay.Block{Number: number, Hash: common.Hash{byte(s.clock.Load())}, Time: 1_000}, Outcomes: []tx76.Outcome{o}}
 	s.replica.Read(func(b *fastpay.Board) {
 		if v.Finalized = b.Finalized(); b.Latest().Number == number {

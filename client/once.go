@@ -80,7 +80,7 @@ func (c *Client) Repeats(o Order) (first fastpay.ID, repeats bool) {
 	var same []fastpay.ID
 	c.replica.Read(func(b *fastpay.Board) {
 		b.Live(func(i fastpay.Item) bool {
-			if env := i.Tx().Envelope(); o.Matches(o.From, &env) && !i.Proved() && !i.Stage().Terminal() {
+			if env := i.Tx().Envelope(); o.Matches(o.From, &env) && i.Stage().AwaitsQuorum() {
 				same = append(same, i.ID())
 			}
 			return true

@@ -148,10 +148,24 @@ func TestAnOrderIsRepeated(t *testing.T) {
 	again.From, again.Parents = c.Address(), Parents{}
 	require.Equal(t, first, repeats(open(mem.CrashClone(vfs.CrashCloneCfg{})), again))
 
-	_, err = c.Pay(t.Context(), order)
+	second, err := c.Pay(t.Context(), order)
 	require.NoError(t, err, "Pay does not check for repeats")
 	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { require.NoError(t, b.AddCertificate(w.vote(0, first, 1))) }))
 	require.Zero(t, repeats(c, order), "the first is certified, the second has just been made")
+
+	// The validators settle the second payment before their votes reach the wallet.
+	late.Store(int64(2 * repeatedAfter))
+	require.Equal(t, second, repeats(c, order))
+	require.NoError(t, c.replica.Update(func(b *fastpay.Board) {
+		view := fastpay.ChainView{Latest: fastpay.Block{Number: 2, Hash: common.Hash{2}, Time: 1_004}, Finalized: b.Finalized()}
+		for _, id := range []fastpay.ID{first, second} {
+			tx, _ := b.Tx(id)
+			view.Outcomes = append(view.Outcomes, w.outcome(tx, 2, true))
+		}
+		b.ApplyChain(view)
+		require.Equal(t, fastpay.StageIncluded, b.Stage(second))
+	}))
+	require.Zero(t, repeats(c, order), "an included payment does not wait for its quorum")
 }
 
 // An unrelated sync stores the payment, and the power fails before the payment's own sync.

@@ -101,6 +101,10 @@ func (s Stage) Terminal() bool { return s.row().terminal }
 // Rank orders the stages of a successful payment, rising to FINALIZED. It returns 0 for StageUnknown and the failures.
 func (s Stage) Rank() int { return s.row().rank }
 
+// AwaitsQuorum reports whether the payment's progress still depends on votes. The lack of a QC does not imply that,
+// because a peer can see a payment in a block before it receives the votes.
+func (s Stage) AwaitsQuorum() bool { return s.Rank() < StageCertified.Rank() && !s.Terminal() }
+
 // BadEnd reports whether the stage is terminal and not FINALIZED.
 func (s Stage) BadEnd() bool {
 	row := s.row()

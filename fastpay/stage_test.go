@@ -37,6 +37,7 @@ func TestTheTableOfStagesIsWhole(t *testing.T) {
 		}
 		equal(t, "guarantee of "+string(s), word, want)
 		equal(t, "has an explanation: "+string(s), why != "", true)
+		equal(t, "awaits a quorum: "+string(s), s.AwaitsQuorum(), s == StageUnknown || s == StageAccepted)
 		equal(t, "bad end: "+string(s), s.BadEnd(), s.Terminal() && s != StageFinalized)
 		if s.Rank() > 0 {
 			equal(t, "executed: "+string(s), s.Executed(), s.Rank() >= StageIncluded.Rank())

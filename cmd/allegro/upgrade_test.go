@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,10 +27,11 @@ func TestValidatorsUpgradeOneByOne(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			l, current := startOlderNetwork(t, commit)
 			order := l.finalOrder("bob")
-			for _, name := range l.Names() {
+			for i, name := range l.Names() {
 				require.NoError(t, l.Stop(l.ctx, name))
 				require.NoError(t, current.Start(l.ctx, name))
-				l.pay("alice", "bob", "0.1", "certified")
+				// The amounts differ, because an older wallet refuses to repeat a payment that is included but lacks a QC.
+				l.pay("alice", "bob", fmt.Sprintf("0.1%d", i), "certified")
 			}
 			l.Net = current
 			l.requireOrder("bob", order)

@@ -121,7 +121,7 @@ func nextToQuery(steps []document.WhyStep, queried map[string]bool) *document.Wh
 		step := &steps[i]
 		switch step.Reason {
 		case fastpay.ReasonUnknown, fastpay.ReasonVotes, fastpay.ReasonUnreached, fastpay.ReasonPredecessor, fastpay.ReasonParent, fastpay.ReasonRefused:
-			if stage := stageOf(step.Payment); !queried[step.TxID] && stage.Rank() < fastpay.StageCertified.Rank() && !stage.Terminal() {
+			if !queried[step.TxID] && stageOf(step.Payment).AwaitsQuorum() {
 				return step
 			}
 		}

@@ -226,10 +226,8 @@ func (m *worker) prune(open []Sent) {
 // finish reports whether a payment is certified, in a terminal stage or evicted, and advances the front if it is. The caller
 // holds mu.
 func (c *Courier) finish(b *fastpay.Board, p Sent) bool {
-	if i, held := b.Item(p.Tx.ID()); held {
-		if stage := i.Stage(); stage.Rank() < fastpay.StageCertified.Rank() && !stage.Terminal() {
-			return false
-		}
+	if i, held := b.Item(p.Tx.ID()); held && i.Stage().AwaitsQuorum() {
+		return false
 	}
 	if p.At.After(c.front.sent) {
 		c.front = front{sent: p.At, moved: c.cfg.Now()}
