@@ -17,6 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/control"
 	"github.com/allegro-p2p/allegro/internal/wake"
+	"github.com/allegro-p2p/allegro/internal/walletapi"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/courier"
 	"github.com/allegro-p2p/allegro/p2p/peer"
@@ -304,12 +305,16 @@ func (c *Client) WaitReady(ctx context.Context) (err error) {
 	return c.guard.run(ctx)
 }
 
+// ErrNoQC means that the client has no QC for a payment. That is also possible after [Client.Wait] has returned
+// INCLUDED or FINALIZED, because a block can arrive before the votes.
+var ErrNoQC = walletapi.ErrNoQC
+
 // QC returns the QC that the client has assembled or received for a payment. It first verifies the encoded QC again,
-// using only the committee.
+// using only the committee. If there is none, the error wraps [ErrNoQC].
 func (c *Client) QC(id fastpay.ID) (*fastpay.QC, error) {
 	rec, _ := c.replica.Record(id)
 	if rec.QC == nil {
-		return nil, fmt.Errorf("this wallet has no QC for payment %s", id)
+		return nil, fmt.Errorf("%w: %s", ErrNoQC, id)
 	}
 	return rec.QC.Committee().ParseQC(rec.QC.Encode())
 }

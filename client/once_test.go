@@ -166,6 +166,8 @@ func TestAnOrderIsRepeated(t *testing.T) {
 		require.Equal(t, fastpay.StageIncluded, b.Stage(second))
 	}))
 	require.Zero(t, repeats(c, order), "an included payment does not wait for its quorum")
+	_, err = c.QC(second)
+	require.ErrorIs(t, err, ErrNoQC)
 }
 
 // An unrelated sync stores the payment, and the power fails before the payment's own sync.

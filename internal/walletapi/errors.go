@@ -25,6 +25,7 @@ const (
 
 // Errors of a [Wallet]. Package client exports and documents them under the same names.
 var (
+	ErrNoQC            = errors.New("the payment has no QC yet")
 	ErrUnknownAccount  = errors.New("the wallet has no key for the account")
 	ErrTooManyAccounts = fmt.Errorf("a wallet can have at most %d accounts: run another wallet for more", MaxAccounts)
 	ErrOneAccount      = errors.New("the wallet is configured for one account: set client.all_accounts to true in its config.toml")
@@ -94,7 +95,6 @@ func (e *MinimumError) Error() string {
 func (e *MinimumError) Unwrap() error { return ErrRequestTooSmall }
 
 var (
-	errNoQC         = errors.New("the payment has no QC yet")
 	errNotWithdrawn = errors.New("the withdrawal has failed")
 	errNoRequest    = errors.New("there is no payment request with that note")
 	errPruned       = errors.New("nothing was signed: this was already paid by a payment that the wallet no longer holds")
@@ -155,7 +155,7 @@ var replies = []struct {
 	{ErrBelowMinimum,
 		reply{409, api.CodeUsage, "add --amount {minimum} to pay the minimum, or send the exact remainder by an ordinary transfer, as the checkout page describes"},
 		reply{409, "BELOW_MINIMUM", "set amount to details.minimum, or send the exact remainder by an ordinary transfer"}},
-	{errNoQC, reply{}, reply{409, "NO_QC", "?wait=certified waits for it"}},
+	{ErrNoQC, reply{}, reply{409, "NO_QC", "?wait=certified waits for it"}},
 	{ErrOneAccount, reply{}, reply{409, "NO_MORE_ACCOUNTS", ""}},
 	{ErrTooManyAccounts, reply{}, reply{409, "NO_MORE_ACCOUNTS", ""}},
 

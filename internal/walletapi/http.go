@@ -234,7 +234,7 @@ func (h *httpAPI) showQC(ctx context.Context, r *http.Request) (any, error) {
 	if rec, _ := h.wallet.Replica().Record(id); rec.QC != nil {
 		return rec.QC.File(), nil
 	}
-	return nil, errNoQC
+	return nil, ErrNoQC
 }
 
 func (h *httpAPI) listPayments(_ context.Context, r *http.Request) (any, error) {
