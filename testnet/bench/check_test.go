@@ -5,6 +5,7 @@ package bench
 import (
 	"testing"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
@@ -100,4 +101,50 @@ func TestVerify(t *testing.T) {
 	all := []*fastpay.QC{p.certified(t, 0, nil), p.certified(t, 1, nil), p.certified(t, 2, nil)}
 	require.NoError(t, verify(t.Context(), p.rules, all))
 	require.ErrorIs(t, verify(t.Context(), p.rules, append(all, other.certified(t, 0, nil))), fastpay.WrongCommittee)
+}
+
+// qcWallet has the QCs of some payments, and returns err for the others.
+type qcWallet struct {
+	Wallet
+	qcs []*fastpay.QC
+	err error
+}
+
+func (w qcWallet) QC(id fastpay.ID) (*fastpay.QC, error) {
+	for _, qc := range w.qcs {
+		if qc.Tx().ID() == id {
+			return qc, nil
+		}
+	}
+	return nil, w.err
+}
+
+func TestCheckLane(t *testing.T) {
+	p, err := newSigners(4)
+	require.NoError(t, err)
+	first := p.certified(t, 0, nil)
+	second := p.certified(t, 1, func(e *fastpay.Envelope) { e.Prev = first.Tx().ID() })
+	rival := p.certified(t, 1, func(e *fastpay.Envelope) { e.Prev = common.Hash{1} })
+	check := func(w qcWallet, made ...*fastpay.QC) (int, error) {
+		var ids []fastpay.ID
+		for _, qc := range made {
+			ids = append(ids, qc.Tx().ID())
+		}
+		return checkLane(w, ids)
+	}
+
+	all := qcWallet{qcs: []*fastpay.QC{first, second, rival}}
+	checked, err := check(all, second, first)
+	require.NoError(t, err)
+	require.Equal(t, 2, checked)
+	_, err = check(all, second, rival)
+	require.ErrorContains(t, err, "are certified for one slot")
+	_, err = check(all, first, rival)
+	require.ErrorContains(t, err, "as its predecessor")
+
+	checked, err = check(qcWallet{qcs: all.qcs[:1], err: client.ErrNoQC}, first, second)
+	require.NoError(t, err, "a payment can be included before its votes arrive")
+	require.Equal(t, 1, checked)
+	_, err = check(qcWallet{qcs: all.qcs[:1], err: fastpay.WrongCommittee}, first, second)
+	require.ErrorIs(t, err, fastpay.WrongCommittee)
 }

@@ -14,18 +14,19 @@ import (
 type Wallet interface {
 	Pay(ctx context.Context, o client.Order) (fastpay.ID, error)
 	Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage) (fastpay.Stage, error)
-	// QC returns a payment's verified QC.
+	// QC returns a payment's verified QC, or an error that wraps [client.ErrNoQC] if the wallet has none.
 	QC(id fastpay.ID) (*fastpay.QC, error)
 }
 
 var _ Wallet = (*client.Client)(nil)
 
 // MeasureRunning measures an existing network by paying the same order repeatedly from one wallet. This spends real
-// money, so load.Most must limit the number of payments.
+// money, so load.Most must limit the number of payments. There is no ramp-up, because it could use all of them.
 func MeasureRunning(ctx context.Context, w Wallet, order client.Order, load Load, cfg Config) (*Document, error) {
 	if load.Most < 1 {
 		return nil, errors.New("bench: a running network requires a limit on the number of payments")
 	}
+	load.Cold = true
 	n := &Network{cfg: cfg, payers: []*payer{{wallet: w, order: order, payee: &payer{address: order.To}}}}
 	result, err := n.Run(ctx, load)
 	if err != nil {
@@ -44,11 +45,15 @@ func MeasureRunning(ctx context.Context, w Wallet, order client.Order, load Load
 	return doc, err
 }
 
-// checkLane verifies the QCs of one account's payments, and checks that each payment names its predecessor.
+// checkLane verifies the QCs of one account's payments, and checks that each payment names its predecessor. It
+// returns the number of QCs. A payment has none if the wallet saw it in a block before it received the votes.
 func checkLane(w Wallet, ids []fastpay.ID) (int, error) {
 	var lane []*fastpay.Tx
 	for _, id := range ids {
 		qc, err := w.QC(id)
+		if errors.Is(err, client.ErrNoQC) {
+			continue
+		}
 		if err != nil {
 			return 0, fmt.Errorf("check: the QC of payment %s: %w", id, err)
 		}

@@ -3,7 +3,9 @@ package dev
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 
 	"github.com/allegro-p2p/allegro/client"
@@ -77,7 +79,10 @@ var _ bench.Wallet = (*peerWallet)(nil)
 // Pay implements [bench.Wallet].
 func (w *peerWallet) Pay(ctx context.Context, o client.Order) (fastpay.ID, error) {
 	var doc document.Payment
-	req := api.PayRequest{To: o.To.Hex(), Asset: o.Asset.Hex(), Amount: netfile.FormatAmount(o.Amount, w.decimals), Auto: o.Parents.Auto}
+	req := api.PayRequest{
+		To: o.To.Hex(), Asset: o.Asset.Hex(), Amount: netfile.FormatAmount(o.Amount, w.decimals), Auto: o.Parents.Auto,
+		Again: true, // the benchmark's payments are identical on purpose
+	}
 	err := w.peer.Post(ctx, api.RoutePayments, "", &req, &doc)
 	return common.HexToHash(doc.TxID), err
 }
@@ -92,7 +97,11 @@ func (w *peerWallet) Wait(ctx context.Context, id fastpay.ID, want fastpay.Stage
 // QC implements [bench.Wallet].
 func (w *peerWallet) QC(id fastpay.ID) (*fastpay.QC, error) {
 	var file fastpay.QCFile
-	if err := w.peer.Get(context.Background(), api.RouteQC, id.Hex(), nil, &file); err != nil {
+	err := w.peer.Get(context.Background(), api.RouteQC, id.Hex(), nil, &file)
+	if reply, ok := errors.AsType[*api.Error](err); ok && reply.Status == http.StatusConflict {
+		return nil, fmt.Errorf("%w: %s", client.ErrNoQC, id)
+	}
+	if err != nil {
 		return nil, err
 	}
 	data, err := json.Marshal(file)
