@@ -136,6 +136,19 @@ func TestDepthCountsPendingPayments(t *testing.T) {
 	m.block(2, first)
 	deeper(fourth, 2)
 	deeper(m.tx(4, 0, ""), 0)
+
+	// Every payment of a long lane cites a parent, which counts once.
+	credit := passOn(5)
+	deeper(credit, 0)
+	prev := m.tx(6, 0, "").Lane().Genesis()
+	for seq := range fastpay.MaxDepth + 3 {
+		env := m.tx(6, uint64(seq), "", credit.ID()).Envelope()
+		env.Prev = prev
+		tx, err := m.rules.SignTx(env, m.payer(6))
+		require.NoError(t, err)
+		deeper(tx, float64(min(seq+1, fastpay.MaxDepth+1)))
+		prev = tx.ID()
+	}
 }
 
 // A bucket's exemplar is a payment with a latency in that bucket.
