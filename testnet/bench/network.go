@@ -190,7 +190,7 @@ func (n *Network) payFirst(ctx context.Context) error {
 				return err
 			}
 			if stage, err := p.wallet.Wait(ctx, id, fastpay.StageFinalized); err != nil || stage != fastpay.StageFinalized {
-				return errors.Join(fmt.Errorf("payment %s is %s", id, stage), err)
+				return cmp.Or(err, fmt.Errorf("payment %s is %s", id, stage))
 			}
 			p.countCertified(p.payee)
 			n.cfg.report("first payments", float64(done.Add(1))/float64(len(n.payers)))
