@@ -3,11 +3,13 @@ package testnet_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/testnet"
@@ -155,4 +157,75 @@ func TestValidatorsWaitForTheirNode(t *testing.T) {
 		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
 		v.requireSound(t)
 	})
+}
+
+// stuckFollower follows a node that has only the genesis block. The node takes a second to start.
+type stuckFollower struct{ chain validator.Chain }
+
+func (f stuckFollower) Run(ctx context.Context, handle func(tempo.Update) error) error {
+	time.Sleep(time.Second)
+	genesis, err := f.chain.HeaderByNumber(ctx, 0)
+	if err != nil {
+		return err
+	}
+	if err := handle(tempo.Update{Latest: genesis, Finalized: genesis, LatestSeen: time.Now(), FinalizedSeen: time.Now()}); err != nil {
+		return err
+	}
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// A validator that restarts with a faulty node reports that it does not vote, although its Heads are older than those of
+// its previous run. It withdraws the report after the repair.
+func TestRestartedValidatorReportsItsFaultyNode(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*validator.Config){
+		"silent": func(c *validator.Config) {
+			n := &node{c.Chain, c.Follower, newPowerSwitch(false)}
+			c.Chain, c.Follower = n, n
+		},
+		"behind": func(c *validator.Config) { c.Follower = stuckFollower{c.Chain} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, ctx context.Context) {
+				var faulty bool
+				v := startReady(t, ctx, 22, func(cfg *testnet.Config) {
+					cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
+					edit := cfg.EditValidator
+					cfg.EditValidator = func(name string, c *validator.Config) {
+						if edit != nil {
+							edit(name, c)
+						}
+						if faulty {
+							fault(c)
+						}
+					}
+				})
+				defer v.close(t)
+				alice, bob := v.Peer("alice"), v.Peer("bob")
+				waitStage(t, ctx, v.Peer("edgar"), payNow(t, ctx, alice, bob, 100), fastpay.StageFinalized)
+				waitBlocks(t, ctx, v.Peer("edgar"), 2)
+
+				for _, want := range [][]p2p.Lack{{p2p.LackVotes}, nil} {
+					faulty = want != nil
+					var heads []*fastpay.Head
+					alice.Replica.Read(func(b *fastpay.Board) { heads = b.Heads(v.Committee().ID()) })
+					require.NoError(t, v.Peer("edgar").Stop())
+					v.restart(t, "edgar", v.disks["edgar"])
+					for _, h := range heads { // after a quick restart, gossip may return a validator's own last Head
+						if err := v.Peer("edgar").Replica.GossipHead("", h); err != nil {
+							require.ErrorIs(t, err, fastpay.ErrKnown)
+						}
+					}
+					time.Sleep(time.Minute)
+					for _, p := range []*testnet.Peer{alice, v.Peer("dave")} {
+						members := p.Node.Members(v.Committee().ID())
+						edgar := members[slices.IndexFunc(members, func(m p2p.MemberInfo) bool { return m.Name == "edgar" })]
+						require.True(t, edgar.Reached())
+						require.Equal(t, want, edgar.Lacks, "at %s", p.Name)
+					}
+				}
+			})
+		})
+	}
 }

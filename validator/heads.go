@@ -59,8 +59,9 @@ func (v *Validator) publishHead(ctx context.Context, view fastpay.HeadView) erro
 	if err != nil {
 		return err
 	}
-	if err := v.replica.GossipHead("", head); err != nil {
-		return nil // a newer head is already published
+	// A Head from before a restart may be newer. This one is still published, because it carries the shortages.
+	if err := v.replica.GossipHead("", head); err != nil && !errors.Is(err, fastpay.ErrKnown) {
+		return err
 	}
 	return v.node.PublishHead(ctx, head)
 }

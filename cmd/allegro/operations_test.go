@@ -254,6 +254,7 @@ func TestWalletsLearnOfAValidatorWhoseNodeNeverAnswers(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 2, nil)
 	l.up()
+	l.pay("alice", "bob", "1", "finalized") // Edgar's Heads after the restart are then older than his last one
 	node := httptest.NewServer(http.NotFoundHandler())
 	defer node.Close()
 	require.NoError(t, l.Stop(l.ctx, "edgar"))
