@@ -65,18 +65,25 @@ func TestReadFrameRefuses(t *testing.T) {
 	}
 }
 
-// Announcing a large frame does not make the reader allocate it.
+// The reader's memory depends on the data that has arrived, not on the announced size.
 func TestReadFrameMemory(t *testing.T) {
 	const rounds = 100
-	data := frame(1<<20, []byte{1})
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	for range rounds {
-		_, _ = wire.ReadFrame(bytes.NewReader(data), 1<<20, free)
-	}
-	runtime.ReadMemStats(&after)
-	if n := (after.TotalAlloc - before.TotalAlloc) / rounds; n > 16<<10 {
-		t.Errorf("a frame of one byte that announces 1 MiB takes %d bytes", n)
+	for _, c := range []struct{ announced, arrived, most int }{
+		{1 << 20, 1, 16 << 10},
+		{1 << 20, 16 << 10, 100 << 10},
+		{65 << 10, 65 << 10, 110 << 10},
+	} {
+		data := frame(uint32(c.announced), make([]byte, c.arrived))
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for range rounds {
+			_, err := wire.ReadFrame(bytes.NewReader(data), 1<<20, free)
+			require.Equal(t, c.arrived == c.announced, err == nil, err)
+		}
+		runtime.ReadMemStats(&after)
+		if n := int(after.TotalAlloc-before.TotalAlloc) / rounds; n > c.most {
+			t.Errorf("reading %d bytes of a frame of %d allocates %d bytes, want at most %d", c.arrived, c.announced, n, c.most)
+		}
 	}
 }
 

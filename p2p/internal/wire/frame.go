@@ -51,12 +51,10 @@ func readFrameInto(buffer []byte, r io.Reader, limit int, reserve func(size int)
 	if err := reserve(int(n)); err != nil {
 		return nil, err
 	}
-	payload := slices.Grow(buffer[:0], min(int(n), 4<<10))
+	payload := buffer[:0]
 	for len(payload) < int(n) {
 		if len(payload) == cap(payload) {
-			grown := make([]byte, len(payload), min(int(n), 4*cap(payload)))
-			copy(grown, payload)
-			payload = grown
+			payload = append(make([]byte, 0, nextCapacity(int(n), len(payload))), payload...)
 		}
 		m, err := r.Read(payload[len(payload):min(int(n), cap(payload))])
 		payload = payload[:len(payload)+m]
@@ -68,6 +66,15 @@ func readFrameInto(buffer []byte, r io.Reader, limit int, reserve func(size int)
 		}
 	}
 	return payload, nil
+}
+
+// nextCapacity returns the capacity for a frame of which only a part has arrived. It is at most 4 KiB or four times that part.
+// Each capacity is a quarter of the next one, so all buffers together are only a third larger than the frame.
+func nextCapacity(size, arrived int) int {
+	for size > max(4<<10, 4*arrived) {
+		size = (size + 3) / 4
+	}
+	return size
 }
 
 // Encode returns the RLP of a message. It panics if the message's type cannot be encoded.
