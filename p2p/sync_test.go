@@ -182,6 +182,27 @@ func TestSyncResponses(t *testing.T) {
 	}
 }
 
+func TestSyncRefusesInvalidNames(t *testing.T) {
+	w := NewWorld(t, 1)
+	two := SyncRequest{Kind: SyncNames, Limit: 2}
+	decode := func(names any, req SyncRequest) error {
+		data := wire.Encode([]any{[]any{}, []byte{}, false, []any{}, names})
+		_, err := decodeSyncResponse(newVerifier(w.Rules, nil), data, &req)
+		return err
+	}
+	require.NoError(t, decode(make([]byte, 2*nameBytes), two))
+	for name, err := range map[string]error{
+		"more than the limit": decode(make([]byte, 3*nameBytes), two),
+		"not requested":       decode(make([]byte, nameBytes), SyncRequest{Kind: SyncSince, Limit: 2}),
+		"a partial name":      decode(make([]byte, nameBytes+1), two),
+		"a single byte":       decode([]byte{1}, two),
+		"an empty list":       decode([]any{}, two),
+		"a list of that size": decode([]common.Hash{{}}, two),
+	} {
+		require.ErrorIs(t, err, wire.ErrMalformed, name)
+	}
+}
+
 // The largest committee's QC does not fit into a gossip message. Its votes must fit into one sync item, together with
 // the maximum of rejections.
 func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
