@@ -31,10 +31,10 @@ func (b *Book) newBatch() *batch {
 	return &batch{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
 }
 
-// keysPerOrder is the number of keys that a new order and its first message write.
+// keysPerOrder is the number of keys that a new order and its first message write. Closing an order writes one less.
 const keysPerOrder = 5
 
-// reserve makes room in an empty batch for a number of new orders.
+// reserve makes room in an empty batch for accepting or closing a number of orders.
 func (t *batch) reserve(orders int) {
 	t.write = make(changes, keysPerOrder*orders)
 	t.queued, t.updated = make([]batchMessage, 0, orders), make([]fastpay.ID, 0, orders)

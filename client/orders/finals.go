@@ -22,8 +22,8 @@ func (t *batch) updateAll(states []paymentState) error {
 			acceptable++
 		}
 	}
-	t.reserve(acceptable)
 	room := max(minFinals, finalsPerChange*others)
+	t.reserve(acceptable + min(room, len(b.finals)+len(states)-others))
 	for ; room > 0 && len(b.finals) > 0; room-- {
 		if err := t.update(b.finals[0]); err != nil {
 			return err
