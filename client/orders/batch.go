@@ -31,7 +31,7 @@ func (b *Book) newBatch() *batch {
 	return &batch{book: b, write: make(changes), paid: make(map[paidFor]uint256.Int)}
 }
 
-// keysPerOrder is the number of keys that a new order and its first message write. Closing an order writes one less.
+// keysPerOrder is the number of keys that a new order and its first message write. Closing an order writes one fewer.
 const keysPerOrder = 5
 
 // reserve makes room in an empty batch for accepting or closing a number of orders.
