@@ -77,7 +77,7 @@ type syncResponseBody struct {
 	Next    []byte
 	More    bool
 	Digests []common.Hash
-	Names   nameList
+	Names   []byte
 	Further extensionFields `rlp:"tail"`
 }
 
@@ -93,29 +93,16 @@ func writeNames(w rlp.EncoderBuffer, names []SyncName) {
 	w.WriteBytes(b)
 }
 
-// nameList decodes the string that writeNames writes.
-type nameList []SyncName
-
-// DecodeRLP implements [rlp.Decoder].
-func (l *nameList) DecodeRLP(s *rlp.Stream) error {
-	_, size, err := s.Kind() // fails if the input is shorter
-	if err != nil {
-		return err
+func decodeNames(b []byte, limit int) ([]SyncName, error) {
+	if len(b)%nameBytes != 0 || len(b) > nameBytes*limit {
+		return nil, fmt.Errorf("%w: sync response has %d bytes of names, must have at most %d whole names", wire.ErrMalformed, len(b), limit)
 	}
-	if size%nameBytes != 0 {
-		return fmt.Errorf("%d bytes are not a whole number of names", size)
-	}
-	b := pool.Get(int(size))
-	defer pool.Put(b)
-	if err := s.ReadBytes(b); err != nil {
-		return err
-	}
-	*l = make(nameList, size/nameBytes)
-	for i := range *l {
+	names := make([]SyncName, len(b)/nameBytes)
+	for i := range names {
 		name := b[nameBytes*i:]
-		(*l)[i] = SyncName{fastpay.ID(name[:32]), SyncState(name[32])}
+		names[i] = SyncName{fastpay.ID(name[:32]), SyncState(name[32])}
 	}
-	return nil
+	return names, nil
 }
 
 // syncItemBody is the RLP form of a SyncItem:
@@ -214,10 +201,14 @@ func decodeSyncResponse(v *verifier, data []byte, req *SyncRequest) (SyncRespons
 	if err != nil {
 		return SyncResponse{}, err
 	}
-	if len(b.Names) > 0 && (!req.Kind.returnsNames() || len(b.Names) > req.Limit) {
-		return SyncResponse{}, fmt.Errorf("%w: sync response has %d names, which is more than requested", wire.ErrMalformed, len(b.Names))
+	resp := SyncResponse{Next: b.Next, More: b.More, Digests: b.Digests}
+	limit := 0
+	if req.Kind.returnsNames() {
+		limit = req.Limit
 	}
-	resp := SyncResponse{Next: b.Next, More: b.More, Digests: b.Digests, Names: b.Names}
+	if resp.Names, err = decodeNames(b.Names, limit); err != nil {
+		return SyncResponse{}, err
+	}
 	decoded, dropped, errs := make([]SyncItem, len(items)), make([]int, len(items)), make([]error, len(items))
 	v.cores.Each(len(items), func(i int) { decoded[i], dropped[i], errs[i] = decodeSyncItem(v, items[i], req) })
 	for i, item := range decoded {
