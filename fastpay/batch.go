@@ -106,7 +106,7 @@ func verifyBatch(c *Committee, index uint64, ids []ID, signature [ed25519.Signat
 		return nil, err
 	}
 	b := &Batch{committee: c, signer: signer, ids: ids, signature: signature}
-	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), sigs.merkle(c).root(ids), &signature) {
+	if sigs != skipVerify && !sigs.verify(c, signer, len(ids), c.traits.merkle.root(ids), &signature) {
 		return nil, invalid("batch of %d votes: signature of validator %d does not verify", len(ids), signer)
 	}
 	return b, nil

@@ -72,7 +72,7 @@ func verifyCertificate(c *Committee, id ID, body certificateBody, sigs *sigCache
 	if body.Count == 0 || body.Count > MaxBatch || body.Index >= body.Count {
 		return nil, invalid("certificate of validator %d: index %d is not valid in a batch of %d", signer, body.Index, body.Count)
 	}
-	root, ok := sigs.merkle(c).fold(id, body.Index, body.Count, body.Path)
+	root, ok := c.traits.merkle.fold(id, body.Index, body.Count, body.Path)
 	if !ok {
 		return nil, invalid("certificate of validator %d: a path of %d elements does not fit index %d of %d", signer, len(body.Path), body.Index, body.Count)
 	}

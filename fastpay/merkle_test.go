@@ -111,7 +111,7 @@ func TestRootEqualsThatOfTheTree(t *testing.T) {
 	var ids []ID
 	for n := range uint64(130) {
 		ids = append(ids, wordOf(n))
-		for _, h := range []*merkleHasher{accountTraits.merkle, vaultTraits.merkle} {
+		for _, h := range []merkleHasher{accountTraits.merkle, vaultTraits.merkle} {
 			equal(t, "root", h.root(ids), h.tree(ids).root())
 		}
 	}

@@ -34,7 +34,7 @@ type scheme interface {
 
 // traits are the fixed properties of a scheme.
 type traits struct {
-	merkle             *merkleHasher
+	merkle             merkleHasher
 	successionVoteSize int    // in bytes
 	guarantee, risk    string // if set, they replace the "conditional" guarantee and its explanation
 
@@ -51,7 +51,7 @@ type traits struct {
 type accountScheme struct{}
 
 var accountTraits = traits{
-	merkle: &merkleHasher{
+	merkle: merkleHasher{
 		leaf: func(id ID) common.Hash { return H(tagLeaf, id[:]) },
 		node: func(left, right common.Hash) common.Hash { return H(tagNode, left[:], right[:]) },
 	},

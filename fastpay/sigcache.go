@@ -2,7 +2,6 @@ package fastpay
 
 import (
 	"sync"
-	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -14,8 +13,7 @@ const maxCachedSigs = 4_096
 // sigCache remembers verified batch signatures. The same batch arrives whole, as excerpts and as certificates, and its
 // signature costs more to verify than everything else. A nil cache remembers nothing. Safe for concurrent use.
 type sigCache struct {
-	onCheck func()                      // see [Verifier.OnCheck]; may be nil
-	hashes  atomic.Pointer[merkleCache] // nil until it is needed
+	onCheck func() // see [Verifier.OnCheck]; may be nil
 
 	mu         sync.Mutex
 	young, old map[signedRoot]struct{}
@@ -34,20 +32,6 @@ var skipVerify = new(sigCache)
 
 func newSigCache() *sigCache {
 	return &sigCache{young: make(map[signedRoot]struct{}), old: make(map[signedRoot]struct{})}
-}
-
-// merkle returns the hash functions for the roots of a committee's votes.
-func (r *sigCache) merkle(c *Committee) *merkleHasher {
-	plain := c.traits.merkle
-	if r == nil || r == skipVerify {
-		return plain
-	}
-	cache := r.hashes.Load()
-	if cache == nil || cache.plain != plain {
-		cache = newMerkleCache(plain)
-		r.hashes.Store(cache)
-	}
-	return &cache.merkleHasher
 }
 
 // verify reports whether a validator signed the root of a batch.

@@ -17,7 +17,7 @@ type vaultScheme struct{}
 var vaultTraits = traits{
 	// The contract builds this tree. It needs no domain tags, because the contract computes each leaf from a payment,
 	// and a leaf's preimage cannot be mistaken for a node's.
-	merkle: &merkleHasher{
+	merkle: merkleHasher{
 		leaf: func(id ID) common.Hash { return id },
 		node: func(left, right common.Hash) common.Hash { return keccak256(left[:], right[:]) },
 	},
