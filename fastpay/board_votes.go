@@ -51,9 +51,20 @@ func (b *Board) AddCertificate(c *Certificate) error {
 }
 
 func (b *Board) addBallot(from ballot, committee *Committee, signer int, ids []ID) error {
+	// Few of the records are in the CPU's cache. In a loop of their own, the lookups wait for memory at the same time.
+	// Storing a vote neither adds nor evicts a record, so the results remain valid.
+	const usualVotes = 256 // more of them leave the stack
+	records := make([]*record, 0, usualVotes)
+	for _, id := range ids {
+		records = append(records, b.records[id])
+	}
 	fresh := false
-	for i, id := range ids {
-		fresh = b.storeVote(id, committee, newVote(signer, i, from)) || fresh
+	for i, rec := range records {
+		if v := newVote(signer, i, from); rec == nil {
+			fresh = b.storeStray(strayKey{committee.id, ids[i]}, v) || fresh
+		} else {
+			fresh = b.storeVote(rec, committee, v) || fresh
+		}
 	}
 	if !fresh {
 		return ErrKnown
@@ -62,13 +73,9 @@ func (b *Board) addBallot(from ballot, committee *Committee, signer int, ids []I
 	return nil
 }
 
-// storeVote stores a vote with its payment, or as a stray, and reports whether it is new. A vote in a full batch
-// replaces the same vote in another form, because proofs of equivocation need batches.
-func (b *Board) storeVote(id ID, committee *Committee, v vote) bool {
-	rec, held := b.records[id]
-	if !held {
-		return b.storeStray(strayKey{committee.id, id}, v)
-	}
+// storeVote stores a vote with its payment, and reports whether it is new. A vote in a full batch replaces the same vote in
+// another form, because proofs of equivocation need batches.
+func (b *Board) storeVote(rec *record, committee *Committee, v vote) bool {
 	if rec.committee != committee && rec.tx.env.CommitteeID != committee.id {
 		return false // a vote of another committee does not count
 	}
