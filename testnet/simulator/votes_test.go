@@ -157,7 +157,10 @@ func (w *world) laneFault(p *payment, signer int, since time.Time) string {
 	holds := func(prev *payment) bool {
 		return hasVoted(prev) && (!w.evicts() || w.slotFreeAt(prev.Sender, prev.Seq, time.Now()))
 	}
-	if prev := w.payments.byID[p.Prev]; prev != nil && holds(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
+	// A transfer outside the protocol can carry any payment's id as its memo, so prev may name a payment of another slot.
+	prev := w.payments.byID[p.Prev]
+	precedes := prev != nil && prev.Lane() == p.Lane() && prev.Seq+1 == p.Seq
+	if precedes && holds(prev) && prev.Restart != p.Restart || p.Prev == p.Lane().Genesis() && p.Restart != 0 {
 		return "its predecessor is of another generation"
 	}
 	path := w.predecessors(p)
