@@ -51,8 +51,8 @@ func Command() *cli.Command {
 				Name: "settle", Usage: "submit certified payments to the chain without the validators", ArgsUsage: "FILE…",
 				Description: "FILE is a QC file from allegro qc get. The home's account pays the gas, even if it is not the payee. Payments that\n" +
 					"these depend on are read from the other files and from the home, whose peer does not have to be running. Settled\n" +
-					"payments are skipped. If no block includes a batch, the next batch is half as large and has a higher tip. A running\n" +
-					"wallet does all this automatically for the payments that it has accepted.\n\n" +
+					"payments are skipped. If no block includes a batch, the next one has a higher tip, and a large batch is halved.\n" +
+					"A running wallet does all this automatically for the payments that it has accepted.\n\n" +
 					"Exit codes: 0 the payments in all files are settled; 3 a file does not verify; 5 the vault refuses a payment.",
 				Flags:  cli.HomeFlags(out(), cli.AccountPasswordFlag()),
 				Action: cli.WithOutput(settleVault),
