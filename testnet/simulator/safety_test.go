@@ -66,7 +66,7 @@ func (w *world) isExcepted(p *payment) bool {
 // to I11, a payment between ordinary accounts fails if it runs before a credit, which is why no payee accepts it.
 func (w *world) mayBeVoid(p *payment) bool {
 	ranEarly := func(a *payment) bool {
-		return w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender) && (a.submitted || w.hasLostCredit(a) || w.hasLostSlot(a))
+		return w.chain.executed[a.id] == nil && a.Seq < w.chain.nonce(a.Sender) && (a.submitted || w.hasLostCredit(a))
 	}
 	return w.isExcepted(p) || !w.inVault() && slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true }), ranEarly)
 }
@@ -75,19 +75,10 @@ func (w *world) mayBeVoid(p *payment) bool {
 // have dropped it because its sponsor was emptied.
 func (w *world) hasLostCredit(p *payment) bool {
 	reverted := w.chain.lanes[p.Sender][p.Seq].at
-	return w.fifo && slices.ContainsFunc(w.ancestors(p, w.pendingAt(p.seen))[1:], func(a *payment) bool { return w.lostSponsor(a, reverted) })
-}
-
-// hasLostSlot reports whether a sub-block may have used a payment's nonce while its sponsor could not pay the fee (section
-// 4.7). Payees in such lanes wait for the block.
-func (w *world) hasLostSlot(p *payment) bool {
-	return w.inSubBlocks() && w.lostSponsor(p, w.chain.lanes[p.Sender][p.Seq].at)
-}
-
-// lostSponsor reports whether a node accepted a payment whose sponsor was empty at some time between then and until.
-func (w *world) lostSponsor(p *payment, until time.Time) bool {
-	return slices.ContainsFunc(p.submissions, func(s *submission) bool {
-		return s.accepted && s.host.account != nil && w.chain.periods(addressOf(s.host.account), penniless).touch(s.at, until)
+	return w.fifo && slices.ContainsFunc(w.ancestors(p, w.pendingAt(p.seen))[1:], func(a *payment) bool {
+		return slices.ContainsFunc(a.submissions, func(s *submission) bool {
+			return s.accepted && s.host.account != nil && w.chain.periods(addressOf(s.host.account), penniless).touch(s.at, reverted)
+		})
 	})
 }
 
