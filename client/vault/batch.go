@@ -20,8 +20,8 @@ const (
 	// batchGas is the initial gas limit of a batch. All contract calls of a block share 30,000,000 gas, and a block includes
 	// a call only if its whole limit fits in addition to the others.
 	batchGas = vaultlist.DefaultMaxGas
-	// smallBatchGas is the gas limit below which a missed batch is not split. The parts would be little smaller, and each
-	// would take a block.
+	// smallBatchGas is the gas limit below which a missed batch is not split while the tip can still rise. The parts would
+	// be little smaller, and each would take a block.
 	smallBatchGas = 1_000_000
 	// tipDoublings is how often the tip is doubled after a batch that no block included.
 	tipDoublings = 2
@@ -74,10 +74,14 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 		case errors.Is(err, tempo.ErrReverted) && n > 1:
 			b.maxGas = list.Gas() / 2
 			b.notify("transaction %s reverted: the next batch is half as large", hash)
-		case (missed || errors.Is(err, tempo.ErrOutbid)) && (b.prices.Raised < tempo.MaxRaise || missed && n > 1 && list.Gas() > smallBatchGas):
+		case (missed || errors.Is(err, tempo.ErrOutbid)) && (b.prices.Raised < tempo.MaxRaise || missed && n > 1):
+			least := uint64(0)
+			if b.prices.Raised < tempo.MaxRaise {
+				least = min(b.maxGas, smallBatchGas)
+			}
 			b.prices.Raised = min(b.prices.Raised+tipDoublings, tempo.MaxRaise)
 			if missed {
-				b.maxGas = max(list.Gas()/2, smallBatchGas)
+				b.maxGas = max(list.Gas()/2, least)
 			}
 			b.notify("no block included transaction %s: the next one has at most %d gas and offers up to %d times the usual tip", hash, b.maxGas, 1<<b.prices.Raised)
 		case errors.Is(err, tempo.ErrRefused) && !retried:

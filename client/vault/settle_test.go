@@ -76,11 +76,11 @@ func TestVaultSettleRaisesItsTip(t *testing.T) {
 	})
 }
 
-// fillBlocks sends one call for each of the next blocks, with all of the block's gas and a multiple of the usual tip.
-func (l *lab) fillBlocks(blocks, tips uint64, code []byte) {
+// fillBlocks sends one call for each of the next blocks, with a gas limit and a multiple of the usual tip.
+func (l *lab) fillBlocks(blocks, gas, tips uint64, code []byte) {
 	for nonce := range blocks {
 		filler := tx76.Transaction{
-			ChainID: l.cfg.Rules.ChainID(), Gas: 30_000_000, Nonce: nonce, NonceKey: *uint256.NewInt(7), FeeToken: &tempo.PathUSD,
+			ChainID: l.cfg.Rules.ChainID(), Gas: gas, Nonce: nonce, NonceKey: *uint256.NewInt(7), FeeToken: &tempo.PathUSD,
 			MaxFeePerGas: *uint256.NewInt(400 * tempo.UsualTip), MaxPriorityFeePerGas: *uint256.NewInt(tips * tempo.UsualTip),
 			Calls: []tx76.Call{{Input: code}},
 		}
@@ -92,21 +92,31 @@ func (l *lab) fillBlocks(blocks, tips uint64, code []byte) {
 	}
 }
 
-// Each batch takes a block, so a payee that split a small batch could miss the deadline of its last payment.
+// Each batch takes a block, so a payee that split a small batch too early could miss the deadline of its last payment.
 func TestVaultSettleKeepsASmallBatchTogether(t *testing.T) {
-	inLab(t, contract.V2, func(l *lab) {
-		payee := common.Address{1}
-		l.send(l.pay(0, richKey, payee, 1))
-		l.fillBlocks(16, 2, []byte{0xfe}) // an invalid instruction uses all gas
-		var messages []string
-		l.cfg.Notify = func(m string) { messages = append(messages, m) }
-		l.pay(0, richKey, payee, 1)
-		l.pay(0, richKey, payee, 1)
-		results, transactions := l.settle(l.Client, l.pay(0, richKey, payee, 1))
-		require.Equal(l.t, settled(3), results)
-		require.Len(l.t, messages, 1, "one batch is missed")
-		require.Equal(l.t, 1, transactions)
-	})
+	for name, c := range map[string]struct {
+		blocks, tips         uint64
+		misses, transactions int
+	}{
+		"while a higher tip helps": {16, 2, 1, 1},
+		"until the highest fails":  {64, 300, 5, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, contract.V2, func(l *lab) {
+				payee := common.Address{1}
+				l.send(l.pay(0, richKey, payee, 1))
+				l.fillBlocks(c.blocks, 29_700_000, c.tips, []byte{0xfe}) // uses all of its gas, which leaves room for one payment
+				var messages []string
+				l.cfg.Notify = func(m string) { messages = append(messages, m) }
+				l.pay(0, richKey, payee, 1)
+				l.pay(0, richKey, payee, 1)
+				results, transactions := l.settle(l.Client, l.pay(0, richKey, payee, 1))
+				require.Equal(l.t, settled(3), results)
+				require.Len(l.t, messages, c.misses)
+				require.Equal(l.t, c.transactions, transactions)
+			})
+		})
+	}
 }
 
 // Other calls use about 25,000,000 of each block's 30,000,000 gas, so the first batch fits no block.
@@ -114,7 +124,7 @@ func TestVaultSettleHalvesABatchThatNoBlockTakes(t *testing.T) {
 	inLab(t, contract.V2, func(l *lab) {
 		const blocks = 16
 		ctx := l.t.Context()
-		l.fillBlocks(blocks, 300, common.FromHex("6000623600005200")) // expands the memory
+		l.fillBlocks(blocks, 30_000_000, 300, common.FromHex("6000623600005200")) // expands the memory
 		var messages []string
 		l.cfg.Notify = func(m string) { messages = append(messages, m) }
 		results, _ := l.settle(l.Client, l.payroll(25))
