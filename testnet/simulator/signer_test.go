@@ -24,6 +24,7 @@ type signedRoot struct {
 type signing struct {
 	at        time.Time
 	withdrawn bool // the validator's store failed before the signer answered, so the votes must not be sent
+	powerless bool // the validator had lost power, so its last sync went to a disk that no restart reads
 }
 
 // witnessedSigner records and checks the votes that one boot of a validator signs. It can be slow, like a remote signer.
@@ -49,13 +50,14 @@ func (s witnessedSigner) SignVaultVotes(ctx context.Context, c *fastpay.Committe
 }
 
 func (s witnessedSigner) witness(ctx context.Context, committee, root common.Hash) error {
-	w, h, request := s.world, s.host, &signing{at: time.Now()}
+	w, h, request := s.world, s.host, &signing{at: time.Now(), powerless: s.boot.off.Load()}
 	var delay time.Duration
 	w.locked(func() {
 		if problem := w.signingFault(h, w.epochOf(committee)); problem != "" && !s.boot.off.Load() {
 			w.failLocked(checkSigning, "%s signs votes, although %s", h.name, problem)
 		}
-		if key := (signedRoot{h, committee, root}); w.payments.roots[key] == nil || w.payments.roots[key].withdrawn {
+		key := signedRoot{h, committee, root}
+		if earlier := w.payments.roots[key]; earlier == nil || earlier.withdrawn || earlier.powerless {
 			w.payments.roots[key] = request
 		}
 		if since := time.Now().Add(-w.viewLag()); h.awake(since, time.Now()) {
@@ -117,7 +119,7 @@ func (w *world) checkStoredVotes() {
 			}
 			for signer, h := range p.epoch.members {
 				request := w.payments.roots[signedRoot{h, p.CommitteeID, root}]
-				if request == nil || p.votes[signer] != nil || !h.rolledBack.IsZero() || h.dishonest {
+				if request == nil || request.powerless || p.votes[signer] != nil || !h.rolledBack.IsZero() || h.dishonest {
 					continue
 				}
 				i := slices.IndexFunc(h.boots, func(b *boot) bool { return b.from.After(request.at) })
