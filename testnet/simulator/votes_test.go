@@ -230,7 +230,7 @@ func (w *world) admissionFault(p *payment, signer int, since time.Time) string {
 		if other.Sender == p.Sender {
 			votes++
 		}
-		if other != p && time.Since(other.holders[signer][voter]) > 3*time.Second || !w.isPending(other) {
+		if other != p && time.Since(other.holders[signer][voter]) > 3*time.Second || !w.isPending(other) || !other.ended[voter].IsZero() {
 			continue // its reservation may have ended
 		}
 		if cost := other.maxCost(); !w.inVault() {
