@@ -47,7 +47,7 @@ func (w *world) checkCertified(p *payment) {
 			}
 		}
 	}
-	if balance := w.balance(p.Sender); w.isPending(p) && debits > balance+credits && !w.mayBeVoid(p) {
+	if balance := w.balance(p.Sender); w.isPending(p) && debits > balance+credits && !w.mayBeVoid(p) && !w.buildsOnBurnedSlot(p) {
 		w.failLocked(checkFunded, "with %s the certified debits are %s, but the balance is %s and the certified credits are %s",
 			w.describe(p), money(debits), money(balance), money(credits))
 	}

@@ -53,3 +53,16 @@ func (w *world) homeCanSettle(p *payment) bool {
 	}
 	return w.wealthy() && w.waitsForNothing(p, p.seen) && home.sound(p.seen, expiry) && !slices.ContainsFunc(w.payments.all, competes)
 }
+
+// buildsOnBurnedSlot reports whether a payment depends on one whose slot a sub-block has used without executing it, because
+// the sponsor was emptied after the submission (section 4.7). Validators vote at an earlier block until that one is final.
+func (w *world) buildsOnBurnedSlot(p *payment) bool {
+	return w.inSubBlocks() && slices.ContainsFunc(w.ancestors(p, func(*payment) bool { return true }), func(a *payment) bool {
+		if w.chain.executed[a.id] != nil || a.Seq >= w.chain.nonce(a.Sender) {
+			return false
+		}
+		used, empty := w.chain.lanes[a.Sender][a.Seq].at, w.chain.periods(addressOf(homeOf(a).account), penniless)
+		wasFunded := func(s *submission) bool { return s.accepted && !empty.cover(s.at.Add(-time.Nanosecond), used) }
+		return time.Since(used) <= w.viewLag() && empty.cover(used, used) && slices.ContainsFunc(a.submissions, wasFunded)
+	})
+}
