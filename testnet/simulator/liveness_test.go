@@ -13,6 +13,7 @@ import (
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 )
 
@@ -42,8 +43,8 @@ func (w *world) checkLiveness() {
 func (w *world) probe(ctx context.Context, h *host, c *client.Client, id *fastpay.ID) string {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	var excused, sole bool
-	if w.locked(func() { excused, sole = w.cannotPay(h), h.soleWriter() }); excused {
+	var excused, sole, missed bool
+	if w.locked(func() { excused, sole, missed = w.cannotPay(h), h.soleWriter(), w.missedOwnPayment(h) }); excused {
 		return ""
 	}
 	var err error
@@ -52,6 +53,10 @@ func (w *world) probe(ctx context.Context, h *host, c *client.Client, id *fastpa
 	}
 	if errors.Is(err, client.ErrRival) && !sole {
 		w.must(c.Resume(h.wallet.address)) // the other wallet has stopped, or is this one before a backup was restored
+	}
+	if missed && errors.Is(err, tempo.ErrPruned) {
+		w.count("wallets that require a node with all receipts")
+		return ""
 	}
 	if err != nil {
 		return fmt.Sprintf("%s cannot pay: %v", h.name, err)
@@ -78,6 +83,17 @@ func (w *world) cannotPay(h *host) bool {
 	}
 	return funds < 10*cent || w.chain.periods(account, exiting).cover(now, now) ||
 		uint64(len(w.payments.bySender[account])) >= w.perPayer || w.budget > 0 || w.fees && h.wallet.frugal || w.mayLackHistory(nil)
+}
+
+// missedOwnPayment reports whether a wallet may not have seen the final block that used its last slot, and the nodes have
+// pruned that block's receipts. mu must be held.
+func (w *world) missedOwnPayment(h *host) bool {
+	used := w.chain.lanes[h.wallet.address]
+	if len(used) == 0 || !w.has(kindPruning) {
+		return false
+	}
+	at := used[len(used)-1].at
+	return w.chain.height() > w.chain.heightAt(at)+keptReceipts && !h.awake(at, at.Add(w.viewLag()))
 }
 
 // checkPromptness checks the speed of payments at times when nothing prevented it.
