@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -53,7 +54,11 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 		if err != nil {
 			return err
 		}
-		list, err := b.next(ctx, head, order)
+		funds, err := b.funds(ctx, head)
+		if err != nil {
+			return err
+		}
+		list, err := b.next(ctx, head, order, b.affordableGas(funds))
 		if err != nil {
 			return err
 		}
@@ -65,6 +70,9 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 		if len(good) < n {
 			order = append(good, order[n:]...)
 			continue
+		}
+		if raise := b.urgentRaise(head, order); raise > b.prices.Raised && !b.hadRoom(ctx, head, list) {
+			b.raiseWithin(raise, list.Gas()*uint64(len(order))/uint64(n), funds)
 		}
 		hash, err := b.submit(ctx, list)
 		missed := errors.Is(err, tempo.ErrNotIncluded)
@@ -96,6 +104,40 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 	return nil
 }
 
+// life returns how long a batch is valid, in seconds.
+func (b *batcher) life() uint64 {
+	return min(max(batchBlocks*b.cfg.Network.Chain.BlockTimeSeconds, minBatchLife), maxBatchLife)
+}
+
+// urgentRaise returns the number of tip doublings from which missed batches reach the highest tip in time: with the last
+// batch that expires before any of the payments does.
+func (b *batcher) urgentRaise(head tempo.Header, order []*fastpay.QC) uint {
+	deadline := uint64(math.MaxUint64)
+	for _, qc := range order {
+		if expiry := min(qc.Tx().Envelope().ValidBefore, b.cfg.Rules.End(qc.Committee())); expiry > head.Time {
+			deadline = min(deadline, expiry)
+		}
+	}
+	batches := max((deadline-head.Time)/(b.life()+b.cfg.Network.Chain.BlockTimeSeconds), 1)
+	return uint(tempo.MaxRaise - min((batches-1)*tipDoublings, tempo.MaxRaise))
+}
+
+// hadRoom reports whether a block had room for a batch. A block that cannot be read counts as full, because an expired
+// payment costs more than a tip.
+func (b *batcher) hadRoom(ctx context.Context, head tempo.Header, list *vaultlist.List) bool {
+	used, limit, err := b.cfg.Chain.BlockGas(ctx, head.Hash)
+	return err == nil && used+list.Gas() <= min(limit, vaultlist.BlockGas)
+}
+
+// raiseWithin doubles the tip up to a total of raise times, as long as funds cover the maximum fee of gas.
+func (b *batcher) raiseWithin(raise uint, gas uint64, funds *uint256.Int) {
+	for higher := b.prices; higher.Raised < raise; b.prices = higher {
+		if higher.Raised++; higher.Fee(gas).Gt(funds) {
+			return
+		}
+	}
+}
+
 // awaitBlock reports whether a block after head appears within the longest life of a batch.
 func (b *batcher) awaitBlock(ctx context.Context, head tempo.Header) bool {
 	ctx, cancel := context.WithTimeout(ctx, maxBatchLife*time.Second)
@@ -112,22 +154,17 @@ func (b *batcher) awaitBlock(ctx context.Context, head tempo.Header) bool {
 
 // submit sends a batch and returns when a block includes it or it has expired.
 func (b *batcher) submit(ctx context.Context, list *vaultlist.List) (common.Hash, error) {
-	life := min(max(batchBlocks*b.cfg.Network.Chain.BlockTimeSeconds, minBatchLife), maxBatchLife)
 	return b.transactWith(ctx, b.prices, list.Gas(), func(payer tempo.Payer) (common.Hash, error) {
 		head, err := b.cfg.Chain.Header(ctx, tempo.Latest)
 		if err != nil {
 			return common.Hash{}, err
 		}
-		return b.cfg.Chain.TransactBefore(ctx, payer, head.Time+life, list.Gas(), tx76.Call{To: &b.address, Input: list.Input()})
+		return b.cfg.Chain.TransactBefore(ctx, payer, head.Time+b.life(), list.Gas(), tx76.Call{To: &b.address, Input: list.Input()})
 	})
 }
 
-// next returns a batch of the first payments of order. It has at least one.
-func (b *batcher) next(ctx context.Context, head tempo.Header, order []*fastpay.QC) (*vaultlist.List, error) {
-	gas, err := b.affordableGas(ctx, head)
-	if err != nil {
-		return nil, err
-	}
+// next returns a batch of the first payments of order, within a gas limit. It has at least one.
+func (b *batcher) next(ctx context.Context, head tempo.Header, order []*fastpay.QC, gas uint64) (*vaultlist.List, error) {
 	order = order[:min(len(order), fastpay.MaxList)]
 	lanes := make([]tx76.Lane, len(order))
 	for i, qc := range order {
@@ -146,22 +183,28 @@ func (b *batcher) next(ctx context.Context, head tempo.Header, order []*fastpay.
 	return list, nil
 }
 
-// affordableGas returns the largest gas limit, up to maxGas, whose maximum fee the balance and the budget cover.
-func (b *batcher) affordableGas(ctx context.Context, head tempo.Header) (uint64, error) {
+// funds returns the highest fee that both the balance and the budget cover.
+func (b *batcher) funds(ctx context.Context, head tempo.Header) (*uint256.Int, error) {
 	funds, err := b.cfg.Chain.BalanceAt(ctx, head.Number, head.Hash, b.feeToken, b.cfg.Account)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	if b.cfg.Budget != nil {
 		if remaining := b.cfg.Budget.Remaining(); remaining.Lt(&funds) {
 			funds = remaining
 		}
 	}
+	return &funds, nil
+}
+
+// affordableGas returns the largest gas limit, up to maxGas, whose maximum fee is within funds.
+func (b *batcher) affordableGas(funds *uint256.Int) uint64 {
 	fee := b.prices.Fee(b.maxGas)
-	if !fee.Gt(&funds) {
-		return b.maxGas, nil
+	if !fee.Gt(funds) {
+		return b.maxGas
 	}
-	return funds.Div(funds.Mul(&funds, uint256.NewInt(b.maxGas)), fee).Uint64(), nil
+	gas := new(uint256.Int).Mul(funds, uint256.NewInt(b.maxGas))
+	return gas.Div(gas, fee).Uint64()
 }
 
 // simulate returns the payments of a batch that the vault would execute now, and records why it would skip the others. A

@@ -42,9 +42,9 @@ type Settlement struct {
 // the closures and may be nil. Payments that the chain already has or would refuse are not sent.
 //
 // Settle sends one batch at a time and limits it to what the account can pay for. If no block includes a batch, the next
-// one has a higher tip and, unless it is small already, half the gas. A nil error does not mean that every payment is
-// settled: see [Result.Status]. If an error occurs after a transaction was executed, Settle may return both a settlement
-// and the error.
+// one has a higher tip and, unless it is small already, half the gas. If the blocks are full shortly before a payment
+// expires, the first batch already has a higher tip. A nil error does not mean that every payment is settled: see
+// [Result.Status]. If an error occurs after a transaction was executed, Settle may return both a settlement and the error.
 func (c *Client) Settle(ctx context.Context, wanted []*fastpay.QC, source QCSource) (*Settlement, error) {
 	order, err := c.pending(ctx, wanted, source)
 	if err != nil {

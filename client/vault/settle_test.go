@@ -119,6 +119,40 @@ func TestVaultSettleKeepsASmallBatchTogether(t *testing.T) {
 	}
 }
 
+// A missed batch costs 20 s, so a payee that always began with the usual tip would run out of time in full blocks.
+func TestVaultSettleRaisesItsTipBeforeTheDeadline(t *testing.T) {
+	for name, c := range map[string]struct {
+		left         time.Duration
+		others, tips uint64 // the gas of other calls in each block, and their multiple of the usual tip
+		budget       uint64
+		raised       uint
+	}{
+		"time for one batch":   {20 * time.Second, 29_900_000, 200, dollar, tempo.MaxRaise},
+		"time for two batches": {55 * time.Second, 29_900_000, 200, dollar, tempo.MaxRaise},
+		"the first one wins":   {55 * time.Second, 29_900_000, 50, dollar, tempo.MaxRaise - tipDoublings},
+		"blocks with room":     {20 * time.Second, 20_000_000, 200, dollar, 0},
+		"a small budget":       {20 * time.Second, 29_900_000, 20, 40_000, 5},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, contract.V2, func(l *lab) {
+				qc := l.payroll(1)
+				time.Sleep(time.Until(time.Unix(int64(qc.Tx().Envelope().ValidBefore), 0)) - c.left - 5*time.Second)
+				l.fillBlocks(16, c.others, c.tips, []byte{0xfe})
+				b := l.newBatcher()
+				head, err := l.cfg.Chain.Header(l.t.Context(), tempo.Latest)
+				require.NoError(l.t, err)
+				require.True(l.t, b.awaitBlock(l.t.Context(), head))
+
+				l.cfg.Budget = NewBudget(*uint256.NewInt(c.budget))
+				require.NoError(l.t, b.send(l.t.Context(), []*fastpay.QC{qc}))
+				require.Empty(l.t, b.refused)
+				require.Len(l.t, b.sent, 1)
+				require.Equal(l.t, c.raised, b.prices.Raised)
+			})
+		})
+	}
+}
+
 // Other calls use about 25,000,000 of each block's 30,000,000 gas, so the first batch fits no block.
 func TestVaultSettleHalvesABatchThatNoBlockTakes(t *testing.T) {
 	inLab(t, contract.V2, func(l *lab) {

@@ -118,6 +118,8 @@ var vaults = []mutant{
 		batches.first("halve", "return"), payeeBatcher.skip("send", "if missed {")),
 	behavior("tip-raised", "11: the tip rises when other transactions displace a batch",
 		batches.first("reprice", "return"), payeeBatcher.replace("send", "tipDoublings", "uint(0)")),
+	behavior("tip-in-advance", "11: a payee in full blocks reaches the highest tip before the deadline",
+		payeeBatcher.first("urgentRaise", "return 0")),
 	behavior("batch-simulated", "11: a batch omits payments that the vault would skip",
 		vaultBatcher.first("simulate", "return false, nil")),
 
