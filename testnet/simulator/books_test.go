@@ -85,7 +85,7 @@ func (w *world) compareBooks(ctx context.Context, h *host, c *client.Client) err
 				if p := w.payments.byID[m.id]; p != nil && w.chain.executed[m.id] == m {
 					byNote[p.Note] += m.amount
 					// A wallet sees only the transfer, without the note, if its peers evict a payment before it has received it.
-					missed := w.evicts() && !h.awake(p.seen, timeOf(p.ValidBefore))
+					missed := w.evicts() && (!h.awake(p.seen, timeOf(p.ValidBefore)) || h.stranded.touch(p.seen, p.seen))
 					unsure[p.Note] = unsure[p.Note] || missed || h.wallet.refundedTransfers[income{m.from, m.amount}]
 				}
 			}

@@ -211,15 +211,15 @@ func rolledBackDisk(w *world, e event, d dice) {
 // partition cuts some peers off from the others.
 func partition(w *world, e event, d dice) {
 	var (
-		cut   []*host
-		sides = make([][]string, 2)
+		cut, rest []*host
+		sides     = make([][]string, 2)
 	)
 	share := pick(d, 15, 50)
 	for _, name := range w.peers() {
 		if d.chance(share) {
 			cut, sides[0] = append(cut, w.host(name)), append(sides[0], name)
 		} else {
-			sides[1] = append(sides[1], name)
+			rest, sides[1] = append(rest, w.host(name)), append(sides[1], name)
 		}
 	}
 	apply := func(sides [][]string) {
@@ -232,11 +232,16 @@ func partition(w *world, e event, d dice) {
 		})
 	}
 	w.log("%v are cut off", sides[0])
-	w.impair(func() {
+	separate := func() {
 		apply(sides)
 		w.sleep(e.length)
 		apply(nil)
-	}, cut...)
+	}
+	stranded := rest
+	if slices.ContainsFunc(rest, func(h *host) bool { return h.role == p2p.RoleValidator }) {
+		stranded = nil
+	}
+	w.during(func() { w.impair(separate, cut...) }, stranded, func(h *host) *spans { return &h.stranded })
 }
 
 // badLink delays and loses the packets of one host.
