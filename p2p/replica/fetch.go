@@ -73,7 +73,7 @@ func (r *Replica) Run(ctx context.Context, network Node) error {
 	g.Go(func() error { return r.runCompletions(ctx, network) })
 	if r.chain != nil {
 		g.Go(func() error { return r.runQuestions(ctx) })
-		g.Go(func() error { return r.searcher.Run(ctx, logFailedRead) })
+		g.Go(func() error { return r.searcher.Run(ctx, r.logFailedRead) })
 	}
 	return g.Wait()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
@@ -33,14 +34,19 @@ func (r *Replica) runQuestions(ctx context.Context) error {
 		case <-pace.Due():
 		}
 		if err := answer(ctx, pace); err != nil && ctx.Err() == nil {
-			logFailedRead(err)
+			r.logFailedRead(err)
 			pace.BackOff()
 		}
 	}
 }
 
-func logFailedRead(err error) {
-	logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
+// readWarningInterval is the least time between two warnings about failed reads. A read can fail 20 times a second.
+const readWarningInterval = 10 * time.Second
+
+func (r *Replica) logFailedRead(err error) {
+	r.readWarnings.Do(func() {
+		logger.Warnw("cannot read lanes from the chain node, retrying at the next block", "error", err)
+	})
 }
 
 // AskNode starts reading the Board's most urgent lanes now instead of at the next block. It does not block.

@@ -18,6 +18,7 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap/zapcore"
+	"golang.org/x/time/rate"
 )
 
 // Config configures a Replica.
@@ -121,6 +122,7 @@ type Replica struct {
 	slow         slowPeers
 	incomplete   chan fastpay.ID // payments with missing dependencies
 	audits       chan audit
+	readWarnings rate.Sometimes
 }
 
 // New returns a Replica with the contents of its store.
@@ -145,6 +147,7 @@ func New(cfg Config) (*Replica, error) {
 		slow:         newSlowPeers(),
 		incomplete:   make(chan fastpay.ID, maxIncomplete),
 		audits:       make(chan audit, maxAudits),
+		readWarnings: rate.Sometimes{Interval: readWarningInterval},
 	}
 	if cfg.Chain != nil {
 		r.chain = newChainReader(cfg.Chain, cfg.Rules)
