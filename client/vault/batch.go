@@ -109,8 +109,8 @@ func (b *batcher) life() uint64 {
 	return min(max(batchBlocks*b.cfg.Network.Chain.BlockTimeSeconds, minBatchLife), maxBatchLife)
 }
 
-// urgentRaise returns the number of tip doublings from which missed batches reach the highest tip in time: with the last
-// batch that expires before any of the payments does.
+// urgentRaise returns how often the tip must be doubled now, so that further misses raise it to the maximum for the last
+// batch that expires before the earliest deadline.
 func (b *batcher) urgentRaise(head tempo.Header, order []*fastpay.QC) uint {
 	deadline := uint64(math.MaxUint64)
 	for _, qc := range order {
@@ -131,10 +131,13 @@ func (b *batcher) hadRoom(ctx context.Context, head tempo.Header, list *vaultlis
 
 // raiseWithin doubles the tip up to a total of raise times, as long as funds cover the maximum fee of gas.
 func (b *batcher) raiseWithin(raise uint, gas uint64, funds *uint256.Int) {
-	for higher := b.prices; higher.Raised < raise; b.prices = higher {
-		if higher.Raised++; higher.Fee(gas).Gt(funds) {
+	for b.prices.Raised < raise {
+		higher := b.prices
+		higher.Raised++
+		if higher.Fee(gas).Gt(funds) {
 			return
 		}
+		b.prices = higher
 	}
 }
 
