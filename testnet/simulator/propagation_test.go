@@ -71,9 +71,17 @@ func (v visitor) connect() bool {
 	return v.raw.Connect(v.world.ctx, v.world.links.Host(v.host.name).Addr()) == nil && v.wait()
 }
 
-// wait lets messages spread, and reports whether no fault can have prevented that.
-func (v visitor) wait() bool {
-	return v.world.sleep(time.Second+10*v.world.roundTrip) && v.world.isUndisturbed()
+// wait lets messages spread between the validators of some visitors, and reports whether no fault can have prevented that.
+// A validator that has turned dishonest since the visit began has been stopped.
+func (v visitor) wait(others ...visitor) (undisturbed bool) {
+	w := v.world
+	if !w.sleep(time.Second+10*w.roundTrip) || !w.isUndisturbed() {
+		return false
+	}
+	w.locked(func() {
+		undisturbed = !slices.ContainsFunc(append(others, v), func(at visitor) bool { return at.host.dishonest })
+	})
+	return undisturbed
 }
 
 // publish sends a message, and may claim that it has reached all validators.
@@ -101,8 +109,8 @@ func (v visitor) rivals() (a, b unsignedPayment) {
 func (v visitor) accuse(other visitor) {
 	a, b := v.rivals()
 	v.publish("evidence", uint(0), a.signed(), b.signed())
-	if v.wait() && !hasEvidence(other.target, a.id()) {
-		v.world.fail(checkVerdicts, "%s has not forwarded evidence", v.host.name)
+	if v.wait(other) && !hasEvidence(other.target, a.id()) {
+		v.world.fail(checkVerdicts, "%s has not forwarded evidence to %s", v.host.name, other.host.name)
 	}
 }
 
@@ -114,7 +122,7 @@ func (v visitor) splitVotes(other visitor, signer int) {
 	v.publishVote(signer, a.id())
 	other.publishVote(signer, b.id())
 	v.world.count("split votes")
-	if !v.wait() {
+	if !v.wait(other) {
 		return
 	}
 	var evidence []*fastpay.Evidence
