@@ -126,6 +126,9 @@ func (b *batcher) urgentRaise(head tempo.Header, order []*fastpay.QC) uint {
 // payment costs more than a tip.
 func (b *batcher) hadRoom(ctx context.Context, head tempo.Header, list *vaultlist.List) bool {
 	used, limit, err := b.cfg.Chain.BlockGas(ctx, head.Hash)
+	if err != nil && ctx.Err() == nil {
+		b.notify("the newest block counts as full: %v", err)
+	}
 	return err == nil && used+list.Gas() <= min(limit, vaultlist.BlockGas)
 }
 
