@@ -70,11 +70,7 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 	if p := e.Chosen(); p != nil && time >= p.committee.Start() {
 		return nil, common.Hash{} // the epoch is over, and validators may have signed for that successor
 	}
-	next := slices.Clone(e.state.Approvals)
-	for _, a := range approvals {
-		next = append(slices.DeleteFunc(next, func(old Approval) bool { return old.Sponsor == a.Sponsor }), a)
-	}
-	next = e.dropOutsiders(next)
+	next := e.dropOutsiders(lastOfEach(slices.Concat(e.state.Approvals, approvals)))
 	hash, found := e.quorumOf(next)
 	if !found || slices.Contains(e.state.Void, hash) {
 		e.state.Approvals = next
@@ -100,6 +96,21 @@ func (e *Election) Read(time uint64, approvals []Approval, proposal func(common.
 	}
 	e.state.Chosen = p.raw
 	return p, common.Hash{}
+}
+
+// lastOfEach removes, in place, all approvals but the last of each account.
+func lastOfEach(approvals []Approval) []Approval {
+	last := make(map[common.Address]int, len(approvals))
+	for i, a := range approvals {
+		last[a.Sponsor] = i
+	}
+	kept := approvals[:0]
+	for i, a := range approvals {
+		if last[a.Sponsor] == i {
+			kept = append(kept, a)
+		}
+	}
+	return kept
 }
 
 // dropOutsiders drops the oldest approvals beyond maxOutsiders from accounts that are not sponsors. All validators drop

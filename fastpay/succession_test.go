@@ -317,3 +317,21 @@ func TestChoiceIsFinalOnceItsEpochHasBegun(t *testing.T) {
 		equal(t, "chosen", election.Chosen().Hash(), want.Hash())
 	}
 }
+
+// BenchmarkElectionFlood reads a block that strangers have filled with approvals. A validator follows the chain no
+// faster than that.
+func BenchmarkElectionFlood(b *testing.B) {
+	m, _ := members(0, equalWeights(4))
+	c, err := NewCommittee(testChainID, 1, epochStart, epochEnd, PaymentLane, m)
+	if err != nil {
+		b.Fatal(err)
+	}
+	election := NewElection(c, []common.Address{{1}, {2}, {3}, {4}}, 600, ElectionState{})
+	flood := make([]Approval, 10_000)
+	for i := range flood {
+		flood[i].Sponsor = common.Address{0xff, byte(i >> 8), byte(i)}
+	}
+	for b.Loop() {
+		election.Read(2_000, flood, nil)
+	}
+}

@@ -75,11 +75,17 @@ func (c *Chain) Income(ctx context.Context, tokens []common.Address, account com
 }
 
 func (c *Chain) sumTransfers(ctx context.Context, filter logFilter, from, to uint64, counts func(tx common.Hash) bool) (sum uint256.Int, err error) {
-	logs, err := c.allLogs(ctx, filter, from, to)
-	for i := range logs {
-		if t, ok := ParseTransfer(&logs[i]); ok && counts(logs[i].TxHash) {
-			sum.Add(&sum, &t.Amount)
+	for from <= to {
+		logs, last, err := c.logPage(ctx, filter, from, to)
+		if err != nil {
+			return uint256.Int{}, err
 		}
+		for i := range logs {
+			if t, ok := ParseTransfer(&logs[i]); ok && counts(logs[i].TxHash) {
+				sum.Add(&sum, &t.Amount)
+			}
+		}
+		from = last + 1
 	}
-	return sum, err
+	return sum, nil
 }

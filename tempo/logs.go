@@ -124,18 +124,23 @@ func (c *Chain) logRange() uint64 {
 	return c.failover.active().logRange.Load()
 }
 
+// logPage returns the matching logs of the blocks from..last, which is the part of from..to that the node answers in one call.
+func (c *Chain) logPage(ctx context.Context, filter logFilter, from, to uint64) (found logList, last uint64, err error) {
+	for refused := true; refused; {
+		last = min(to, from+c.logRange()-1)
+		found, refused, err = c.logs(ctx, filter, from, last)
+	}
+	return found, last, err
+}
+
 // allLogs is like logs, but splits the range into as many calls as the node requires.
 func (c *Chain) allLogs(ctx context.Context, filter logFilter, from, to uint64) (all []types.Log, err error) {
 	for from <= to {
-		end := min(to, from+c.logRange()-1)
-		found, refused, err := c.logs(ctx, filter, from, end)
-		if refused {
-			continue
-		}
+		found, last, err := c.logPage(ctx, filter, from, to)
 		if err != nil {
 			return nil, err
 		}
-		all, from = append(all, found...), end+1
+		all, from = append(all, found...), last+1
 	}
 	return all, nil
 }

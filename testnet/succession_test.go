@@ -4,6 +4,8 @@ package testnet_test
 
 import (
 	"context"
+	"math/big"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/require"
 )
 
@@ -129,13 +132,39 @@ func (n *rationedMemos) Memos(ctx context.Context, token, account common.Address
 	return n.Chain.Memos(ctx, token, account, from, to)
 }
 
+// floodedMemos is a node at which each long range of blocks ends with so many approvals of one stranger that a scan pauses.
+type floodedMemos struct {
+	*tempo.Chain
+}
+
+func (n floodedMemos) Memos(ctx context.Context, token, account common.Address, from, to uint64) ([]tempo.Memo, error) {
+	memos, err := n.Chain.Memos(ctx, token, account, from, to)
+	if err != nil || to-from < 1000 {
+		return memos, err
+	}
+	var flood tempo.Memo
+	flood.From, flood.Amount = common.BigToAddress(new(big.Int).SetUint64(from)), *uint256.NewInt(1)
+	flood.Block, err = n.HeaderByNumber(ctx, to)
+	return append(memos, slices.Repeat([]tempo.Memo{flood}, 70_000)...), err
+}
+
 // A validator does not vote until it has read the approvals that it has missed, so an error must not restart that read.
 func TestApprovalsAreReadDespiteARateLimit(t *testing.T) {
+	missApprovals(t, 0, func(c *tempo.Chain) validator.Chain { return &rationedMemos{Chain: c} })
+}
+
+func TestApprovalsAreReadDespiteAFlood(t *testing.T) {
+	missApprovals(t, 2, func(c *tempo.Chain) validator.Chain { return floodedMemos{c} })
+}
+
+// missApprovals restarts a validator 16,000 blocks after three approvals that it has missed. It must read them, and the
+// approvals of the zero hash by the given number of strangers. wrap returns a validator's node.
+func missApprovals(t *testing.T, strangers int, wrap func(*tempo.Chain) validator.Chain) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 73, func(cfg *testnet.Config) {
 			quickEpochs(cfg)
-			cfg.EditValidator = func(_ string, c *validator.Config) { c.Chain = &rationedMemos{Chain: c.Chain.(*tempo.Chain)} }
+			cfg.EditValidator = func(_ string, c *validator.Config) { c.Chain = wrap(c.Chain.(*tempo.Chain)) }
 		})
 		defer v.close(t)
 		disks := map[string]*vfs.MemFS{"grace": v.crash(t, "grace")}
@@ -154,6 +183,8 @@ func TestApprovalsAreReadDespiteARateLimit(t *testing.T) {
 			v.restart(t, name, disk)
 		}
 		book := v.Peer("grace").Validator.Successions()
-		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
+		require.Eventually(t, func() bool {
+			return len(book.ApprovedBy(p.Hash())) == 3 && len(book.ApprovedBy(common.Hash{})) == strangers
+		}, time.Minute, time.Second)
 	})
 }

@@ -126,7 +126,7 @@ type capabilities struct {
 	sender     BatchSender
 	tokens     TokenFinder
 	transfers  TransferReader
-	memos      MemoReader
+	memos      memoPager
 	vault      VaultChain
 	blocks     BlockInspector
 
@@ -160,7 +160,7 @@ func resolveCapabilities(cfg *Config) (c capabilities, err error) {
 	c.tokens = resolve[TokenFinder](cfg.Chain, &c.missing, "HasToken", "a missing fee token is not diagnosed")
 	c.transfers = resolve[TransferReader](cfg.Chain, &c.missing, "GasPaid, Income", "the hourly budget is not enforced")
 	if cfg.Successions != nil {
-		c.memos = resolve[MemoReader](cfg.Chain, &c.missing, "Memos", "this validator takes no part in committee changes")
+		c.memos = pagerOf(resolve[MemoReader](cfg.Chain, &c.missing, "Memos", "this validator takes no part in committee changes"))
 		c.successions = resolve[SuccessionSigner](cfg.Signer, &c.missing, "SignSuccession, SignProposal", "this validator cannot propose or sign committee changes")
 	}
 	c.payments, _ = cfg.Signer.(PaymentSigner)

@@ -28,9 +28,7 @@ type election struct {
 	saved     uint64            // the value of read in the store
 	seen      uint64            // the finalized block of the last update
 	signed    common.Hash       // the proposal for which this validator has signed a succession vote
-	// unapplied holds the approvals that wait for the end of a scan or for a proposal. The node may prune their logs meanwhile.
-	unapplied []tempo.Memo
-	next      uint64 // the block at which an interrupted scan continues
+	scan      approvalScan      // of the blocks after read
 }
 
 // electionRecord is the stored form of an election.
@@ -53,8 +51,8 @@ func newElection(cfg *Config, caps *capabilities, store *journal) (*election, er
 // begin starts or resumes the election of the last committee's successor, if this validator is a member.
 func (e *election) begin() error {
 	last := e.book.Last()
-	e.committee, e.election, e.read, e.saved, e.signed, e.unapplied = common.Hash{}, nil, 0, 0, common.Hash{}, nil
-	e.next = 0
+	e.committee, e.election, e.read, e.saved, e.signed = common.Hash{}, nil, 0, 0, common.Hash{}
+	e.scan = approvalScan{pager: e.caps.memos, token: common.Address(e.book.Network().Fees.FeeToken), account: fastpay.ApprovalAddress(last.ID())}
 	key := e.cfg.Signer.Key()
 	if _, member := last.Index(key[:]); !member {
 		return nil
@@ -104,7 +102,8 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 		case e.read == 0 && attempt > maxHistory && !errors.Is(err, tempo.ErrUnreachable) && !errors.Is(err, errNoProposal):
 			logger.Errorw("the chain node lacks the logs since the start of this epoch: earlier approvals are skipped, and this validator relies on the other validators' succession votes",
 				"block", u.Finalized.Number, "error", err)
-			e.read, e.unapplied = u.Finalized.Number, nil
+			e.read = u.Finalized.Number
+			e.scan.skipTo(e.read)
 		case attempt == 1:
 			logger.Warnw("reading the operators' approvals failed: this validator votes on the state of an older block until it succeeds",
 				"block", u.Finalized.Number, "error", err)
@@ -125,44 +124,40 @@ var errNoProposal = errors.New("which this validator has not received yet")
 var errStore = errors.New("the election could not be stored")
 
 // readTo applies the approvals up to an update's finalized block.
-func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
+func (e *election) readTo(ctx context.Context, u *tempo.Update) (err error) {
 	followed := e.read == e.seen && e.read > 0
 	e.seen = u.Finalized.Number
-	address := fastpay.ApprovalAddress(e.committee)
-	if followed && !u.MayName(address) {
+	if followed && !u.MayName(e.scan.account) {
 		e.read = u.Finalized.Number
 		if e.read < e.saved+maxUnsaved {
 			return nil
 		}
 		return e.save(false)
 	}
-	if err := e.scan(ctx, address, u.Finalized); err != nil {
+	if e.read > 0 {
+		e.scan.next = max(e.scan.next, e.read+1)
+	} else if e.scan.next == 0 {
+		if e.scan.next, err = e.firstBlockAt(ctx, e.book.Last().Start(), u.Finalized); err != nil {
+			return err
+		}
+	}
+	for {
+		if err := e.scan.fill(ctx, u.Finalized.Number); err != nil {
+			return err
+		}
+		if err := e.applyScanned(); err != nil || e.read >= u.Finalized.Number {
+			return err
+		}
+	}
+}
+
+// applyScanned applies and stores the approvals of all blocks that the scan has read.
+func (e *election) applyScanned() error {
+	changed := e.scan.count > 0
+	if err := e.scan.drain(e.apply); err != nil {
 		return err
 	}
-	changed := false
-	for memos := e.unapplied; len(memos) > 0; e.unapplied = memos {
-		block := memos[0].Block
-		var approvals []fastpay.Approval
-		for len(memos) > 0 && memos[0].Block == block {
-			if m := memos[0]; !m.Amount.IsZero() { // anyone can forge a transfer of zero from another account
-				approvals = append(approvals, fastpay.Approval{Sponsor: m.From, Proposal: m.Memo})
-			}
-			memos = memos[1:]
-		}
-		if len(approvals) == 0 {
-			continue
-		}
-		chosen, absent := e.election.Read(block.Time, approvals, e.book.Proposal)
-		if absent != (common.Hash{}) {
-			return fmt.Errorf("operators have approved proposal %s, %w", absent, errNoProposal)
-		}
-		e.read, changed = block.Number, true
-		e.book.Approved(e.election.State().Approvals)
-		if chosen != nil {
-			logger.Infow("the operators have chosen the next committee", "proposal", chosen.Hash(), "start", chosen.Committee().Start())
-		}
-	}
-	e.read = u.Finalized.Number
+	e.read = e.scan.next - 1
 	if err := e.save(changed); err != nil {
 		return err
 	}
@@ -170,25 +165,16 @@ func (e *election) readTo(ctx context.Context, u *tempo.Update) error {
 	return nil
 }
 
-// scanStep is the largest number of blocks that a scan reads again after an error.
-const scanStep = 10_000
-
-// scan adds to e.unapplied the transfers to the approval account after the last block that was read, up to final.
-func (e *election) scan(ctx context.Context, address common.Address, final tempo.Header) (err error) {
-	if e.read > 0 {
-		e.next = max(e.next, e.read+1)
-	} else if e.next == 0 {
-		if e.next, err = e.firstBlockAt(ctx, e.book.Last().Start(), final); err != nil {
-			return err
-		}
+// apply applies the approvals of one block. It changes nothing if they require a proposal that has not arrived.
+func (e *election) apply(block approvalBlock) error {
+	chosen, absent := e.election.Read(block.time, block.approvals, e.book.Proposal)
+	if absent != (common.Hash{}) {
+		return fmt.Errorf("operators have approved proposal %s, %w", absent, errNoProposal)
 	}
-	for e.next <= final.Number {
-		last := min(e.next+scanStep-1, final.Number)
-		memos, err := e.caps.memos.Memos(ctx, common.Address(e.book.Network().Fees.FeeToken), address, e.next, last)
-		if err != nil {
-			return err
-		}
-		e.unapplied, e.next = append(e.unapplied, memos...), last+1
+	e.read = block.number
+	e.book.Approved(e.election.State().Approvals)
+	if chosen != nil {
+		logger.Infow("the operators have chosen the next committee", "proposal", chosen.Hash(), "start", chosen.Committee().Start())
 	}
 	return nil
 }
