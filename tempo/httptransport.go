@@ -67,6 +67,9 @@ func (p *httpTransport) roundTrip(ctx context.Context, queries []query, response
 // tooLarge stands for status 413 without a JSON-RPC error, as a proxy sends it.
 const tooLarge = `{"error":{"code":-32005,"message":"the request is too large for the node"}}`
 
+// oversized stands for a response beyond maxMessage, so that the caller splits its request as if the node had refused it.
+const oversized = `{"error":{"code":-32005,"message":"response too large for this client"}}`
+
 // maxRetryAfter keeps one wrong header from disabling a node for long.
 const maxRetryAfter = 10 * time.Minute
 
@@ -139,13 +142,14 @@ func releaseBody(body []byte) {
 	}
 }
 
-// readBody reads a response body completely, which allows the connection to be reused.
+// readBody reads a response body completely, which allows the connection to be reused. It returns [oversized] for a body
+// beyond maxMessage.
 func readBody(response *http.Response) ([]byte, error) {
 	if whole, ok := response.Body.(bufferedBody); ok {
 		return whole.text, nil
 	}
 	if response.ContentLength > maxMessage {
-		return nil, fmt.Errorf("the response has %d bytes, the limit is %d", response.ContentLength, maxMessage)
+		return []byte(oversized), nil
 	}
 	if response.ContentLength >= 0 {
 		text := newBody(int(response.ContentLength))
@@ -154,7 +158,7 @@ func readBody(response *http.Response) ([]byte, error) {
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxMessage+1))
 	if len(text) > maxMessage {
-		return nil, fmt.Errorf("the response has more than %d bytes", maxMessage)
+		return []byte(oversized), nil
 	}
 	return text, err
 }

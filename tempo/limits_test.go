@@ -61,6 +61,19 @@ func TestOnlyARefusedLogRangeIsHalved(t *testing.T) {
 	}
 }
 
+// A node may allow larger responses than the client. Repeating the same request would then never succeed.
+func TestOversizedResponseShortensTheLogRange(t *testing.T) {
+	chain := provider(func(w http.ResponseWriter, request []byte) {
+		if !strings.Contains(string(request), `"toBlock":"0x19"`) {
+			w.Header().Set("Content-Length", fmt.Sprint(maxMessage+1))
+		}
+		io.WriteString(w, `{"id":1,"result":[]}`)
+	}).chain()
+	_, last, err := chain.MemoPage(t.Context(), PathUSD, PathUSD, 1, 100)
+	require.NoError(t, err)
+	require.EqualValues(t, 0x19, last)
+}
+
 func TestRetryAfterIsHonoured(t *testing.T) {
 	for _, header := range []string{"30", "Sat, 01 Jan 2000 00:00:30 GMT"} {
 		synctest.Test(t, func(t *testing.T) {
