@@ -37,6 +37,7 @@ const (
 type batcher struct {
 	*Client
 	prices  tempo.Payer
+	lost    *tempo.Payer // the prices of the last batch that was missed or outbid, if any
 	maxGas  uint64
 	refused map[fastpay.ID]contract.Result // by the simulation
 	sent    []common.Hash                  // executed transactions
@@ -71,10 +72,11 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 			order = append(good, order[n:]...)
 			continue
 		}
-		if raise := b.urgentRaise(head, order); raise > b.prices.Raised && !b.hadRoom(ctx, head, list) {
+		if raise := b.urgentRaise(head, order); raise > b.prices.Raised && !b.hadRoom(ctx, head, list.Gas()) {
 			b.raiseWithin(raise, list.Gas()*uint64(len(order))/uint64(n), funds)
 		}
-		hash, err := b.submit(ctx, list)
+		offer := b.offer(list.Gas(), funds)
+		hash, err := b.submit(ctx, list, offer)
 		missed := errors.Is(err, tempo.ErrNotIncluded)
 		switch {
 		case err == nil:
@@ -87,7 +89,7 @@ func (b *batcher) send(ctx context.Context, order []*fastpay.QC) error {
 			if b.prices.Raised < tempo.MaxRaise {
 				least = min(b.maxGas, smallBatchGas)
 			}
-			b.prices.Raised = min(b.prices.Raised+tipDoublings, tempo.MaxRaise)
+			b.lost, b.prices.Raised = &offer, min(b.prices.Raised+tipDoublings, tempo.MaxRaise)
 			if missed {
 				b.maxGas = max(list.Gas()/2, least)
 			}
@@ -122,14 +124,14 @@ func (b *batcher) urgentRaise(head tempo.Header, order []*fastpay.QC) uint {
 	return uint(tempo.MaxRaise - min((batches-1)*tipDoublings, tempo.MaxRaise))
 }
 
-// hadRoom reports whether a block had room for a batch. A block that cannot be read counts as full, because an expired
+// hadRoom reports whether a block had room for more gas. A block that cannot be read counts as full, because an expired
 // payment costs more than a tip.
-func (b *batcher) hadRoom(ctx context.Context, head tempo.Header, list *vaultlist.List) bool {
+func (b *batcher) hadRoom(ctx context.Context, head tempo.Header, gas uint64) bool {
 	used, limit, err := b.cfg.Chain.BlockGas(ctx, head.Hash)
 	if err != nil && ctx.Err() == nil {
 		b.notify("the newest block counts as full: %v", err)
 	}
-	return err == nil && used+list.Gas() <= min(limit, vaultlist.BlockGas)
+	return err == nil && used+gas <= min(limit, vaultlist.BlockGas)
 }
 
 // raiseWithin doubles the tip up to a total of raise times, as long as funds cover the maximum fee of gas.
@@ -142,6 +144,15 @@ func (b *batcher) raiseWithin(raise uint, gas uint64, funds *uint256.Int) {
 		}
 		b.prices = higher
 	}
+}
+
+// offer returns the prices of a batch. If funds do not cover the raised tip, it lowers the prices to what they cover, provided
+// that this is more than the last batch offered in vain.
+func (b *batcher) offer(gas uint64, funds *uint256.Int) tempo.Payer {
+	if b.lost != nil && b.lost.Fee(gas).Lt(funds) {
+		return b.prices.Within(gas, funds)
+	}
+	return b.prices
 }
 
 // awaitBlock reports whether a block after head appears within the longest life of a batch.
@@ -159,8 +170,8 @@ func (b *batcher) awaitBlock(ctx context.Context, head tempo.Header) bool {
 }
 
 // submit sends a batch and returns when a block includes it or it has expired.
-func (b *batcher) submit(ctx context.Context, list *vaultlist.List) (common.Hash, error) {
-	return b.transactWith(ctx, b.prices, list.Gas(), func(payer tempo.Payer) (common.Hash, error) {
+func (b *batcher) submit(ctx context.Context, list *vaultlist.List, prices tempo.Payer) (common.Hash, error) {
+	return b.transactWith(ctx, prices, list.Gas(), func(payer tempo.Payer) (common.Hash, error) {
 		head, err := b.cfg.Chain.Header(ctx, tempo.Latest)
 		if err != nil {
 			return common.Hash{}, err

@@ -153,6 +153,49 @@ func TestVaultSettleRaisesItsTipBeforeTheDeadline(t *testing.T) {
 	}
 }
 
+func TestVaultSettleTakesAnUnreadableBlockForFull(t *testing.T) {
+	inLab(t, contract.V2, func(l *lab) {
+		var messages []string
+		l.cfg.Notify = func(m string) { messages = append(messages, m) }
+		head, err := l.cfg.Chain.Header(l.t.Context(), tempo.Latest)
+		require.NoError(l.t, err)
+		require.True(l.t, l.newBatcher().hadRoom(l.t.Context(), head, batchGas))
+		require.Empty(l.t, messages)
+
+		head.Hash = common.Hash{1} // as after a reorganisation
+		require.False(l.t, l.newBatcher().hadRoom(l.t.Context(), head, batchGas))
+		require.Len(l.t, messages, 1)
+	})
+}
+
+// The budget covers a tip that wins, but not the next multiple of four.
+func TestVaultSettleOffersWhatItsBudgetCovers(t *testing.T) {
+	for name, c := range map[string]struct {
+		tips    uint64 // the other calls' multiple of the usual tip
+		settled bool
+	}{
+		"that suffices":        {20, true},
+		"that is still outbid": {200, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, contract.V2, func(l *lab) {
+				qc := l.payroll(1)
+				l.fillBlocks(32, 29_900_000, c.tips, []byte{0xfe})
+				l.cfg.Budget = NewBudget(*uint256.NewInt(40_000))
+				b := l.newBatcher()
+				err := b.send(l.t.Context(), []*fastpay.QC{qc})
+				if c.settled {
+					require.NoError(l.t, err)
+					require.Len(l.t, b.sent, 1)
+				} else {
+					require.ErrorAs(l.t, err, new(*BudgetError))
+					require.Empty(l.t, b.sent)
+				}
+			})
+		})
+	}
+}
+
 // Other calls use about 25,000,000 of each block's 30,000,000 gas, so the first batch fits no block.
 func TestVaultSettleHalvesABatchThatNoBlockTakes(t *testing.T) {
 	inLab(t, contract.V2, func(l *lab) {
