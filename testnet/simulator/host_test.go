@@ -48,7 +48,7 @@ type host struct {
 	skew        time.Duration      // for the next boot
 	impaired    spans
 	muted       spans // times at which a validator works, but cannot get a transaction into a block
-	stranded    spans // times at which it has no fault, but a partition has cut off all validators
+	stranded    spans // times at which it has no fault, but a partition has cut off a quorum of validators
 	dishonest   bool
 	rolledBack  time.Time // when its disk was last replaced by an older copy
 	backedUp    time.Time // when that copy was made

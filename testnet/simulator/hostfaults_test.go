@@ -237,10 +237,14 @@ func partition(w *world, e event, d dice) {
 		w.sleep(e.length)
 		apply(nil)
 	}
-	stranded := rest
-	if slices.ContainsFunc(rest, func(h *host) bool { return h.role == p2p.RoleValidator }) {
-		stranded = nil
-	}
+	var stranded []*host
+	w.locked(func() {
+		for _, ep := range w.epochs {
+			if isQuorum(ep.committee, func(i int) bool { return !slices.Contains(rest, ep.members[i]) }) {
+				stranded = rest
+			}
+		}
+	})
 	w.during(func() { w.impair(separate, cut...) }, stranded, func(h *host) *spans { return &h.stranded })
 }
 
