@@ -44,7 +44,7 @@ func (w *world) wasOvertaken(h *host, p *payment) bool {
 		}
 		missed := !w.pendingAt(started.Add(-w.viewLag()))(p) && next.ordered.After(started) && next.ordered.Sub(started) < 20*time.Second &&
 			!slices.ContainsFunc(p.epoch.members, mayLack)
-		return next.Prev == p.id && next.Recipient == p.Recipient && (missed || next.accepted.IsZero() && isBefore(p.proved[h], next.ordered))
+		return next.Prev == p.id && next.Recipient == p.Recipient && (missed || next.accepted.IsZero() && isBefore(h.boot().proved[p], next.ordered))
 	})
 }
 

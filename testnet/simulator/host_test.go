@@ -76,12 +76,13 @@ type boot struct {
 	mayExit atomic.Bool
 
 	// These fields are guarded by world.mu. Their times are zero until the event has happened.
-	abstains   map[*epoch]time.Time // a validator has received a vote that its disk has lost
-	firstDraft time.Time            // a wallet has signed a payment, so it knows its account's history
-	rivalSeen  time.Time            // a wallet has received a payment that another wallet has made from its account
-	deserted   time.Time            // since when all validators of a wallet report that they cannot settle
-	awaited    map[*payment]bool    // payments that the peer has reported as CERTIFIED while they were valid
-	expiries   int                  // the number of those that it has then reported as EXPIRED
+	abstains   map[*epoch]time.Time   // a validator has received a vote that its disk has lost
+	firstDraft time.Time              // a wallet has signed a payment, so it knows its account's history
+	rivalSeen  time.Time              // a wallet has received a payment that another wallet has made from its account
+	deserted   time.Time              // since when all validators of a wallet report that they cannot settle
+	proved     map[*payment]time.Time // the peer has restored or received a QC
+	awaited    map[*payment]bool      // payments that the peer has reported as CERTIFIED while they were valid
+	expiries   int                    // the number of those that it has then reported as EXPIRED
 }
 
 func (h *host) boot() *boot { return h.current.Load() }
@@ -106,7 +107,10 @@ func (w *world) host(name string) (h *host) {
 }
 
 func (w *world) newBoot(h *host) {
-	b := &boot{span: span{from: time.Now()}, height: w.chain.height(), skew: h.skew, voteKey: h.voteKey, abstains: make(map[*epoch]time.Time), awaited: make(map[*payment]bool)}
+	b := &boot{
+		span: span{from: time.Now()}, height: w.chain.height(), skew: h.skew, voteKey: h.voteKey,
+		abstains: make(map[*epoch]time.Time), proved: make(map[*payment]time.Time), awaited: make(map[*payment]bool),
+	}
 	node := h.node.Load()
 	b.mayExit.Store(h.original != nil || node != nil && node.mode.isOtherChain())
 	b.ctx, b.stop = context.WithCancel(w.ctx)

@@ -116,6 +116,9 @@ func (w *world) recordSighting(h *host, s sighting, restored bool) {
 	w.checkStage(h, p, s.stage)
 	w.checkCause(h, p, s.evidence)
 	b := h.boot()
+	if s.qc != nil && b.proved[p].IsZero() {
+		b.proved[p] = time.Now()
+	}
 	// A payment that outlives its epoch stops being CERTIFIED when the peer receives the successor.
 	outlives := func(e *epoch) bool {
 		return e.committee.Epoch() > p.epoch.committee.Epoch() && e.committee.Start() < p.ValidBefore
