@@ -19,6 +19,8 @@ const (
 	votePace = 2 * time.Millisecond
 	// maxGather is the longest such delay while the CPUs are not saturated; see [wake.Lag].
 	maxGather = 32 * time.Millisecond
+	// enoughVotes end that delay early. A larger batch would save little, and a fast machine would be idle meanwhile.
+	enoughVotes = 128
 )
 
 // runCommitter syncs votes to disk, one sync per batch, and passes them to the signer. A failed sync halts signing
@@ -59,13 +61,22 @@ func (v *Validator) runCommitter(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
-		if gather := lag.Stretch(min(time.Duration(math.Sqrt(float64(len(batch)))*float64(votePace)), maxGather)) - took; len(batch) > 1 && gather > 0 {
-			due := time.Now().Add(gather)
-			if err := wake.Sleep(ctx, gather); err != nil {
-				return err
-			}
-			lag.Observe(due)
+		if delay := lag.Stretch(min(time.Duration(math.Sqrt(float64(len(batch)))*float64(votePace)), maxGather)) - took; len(batch) > 1 && delay > 0 {
+			v.engine.gather(ctx, delay, &lag)
 		}
+	}
+}
+
+// gather waits until a delay has passed, enoughVotes are waiting for the committer, or ctx ends.
+func (e *engine) gather(ctx context.Context, delay time.Duration, lag *wake.Lag) {
+	due := time.Now().Add(delay)
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-e.plenty:
+	case <-timer.C:
+		lag.Observe(due)
 	}
 }
 

@@ -41,6 +41,7 @@ type engine struct {
 	requests chan request            // from Submit and gossip; a full channel means busy
 	updates  chan tempo.Update       // from the follower
 	commits  chan []*fastpay.Promise // to the committer
+	plenty   chan struct{}           // to the committer, while enoughVotes are waiting for it
 	signed   chan []fastpay.ID       // from the signer
 	reads    chan readJob            // to the readers; a full channel means busy
 	results  chan []readResult       // from the readers
@@ -104,10 +105,14 @@ func (e *engine) run(ctx context.Context) error {
 		// The committer takes the next batch when its sync is done, so the votes decided meanwhile share one sync. New
 		// requests wait while a full batch is pending.
 		var commits chan<- []*fastpay.Promise
+		var plenty chan<- struct{}
 		requests := e.requests
 		batch := e.outbox[:min(len(e.outbox), fastpay.MaxBatch)]
 		if len(batch) > 0 {
 			commits = e.commits
+		}
+		if len(batch) >= enoughVotes {
+			plenty = e.plenty
 		}
 		if len(e.outbox) >= fastpay.MaxBatch {
 			requests = nil
@@ -119,6 +124,7 @@ func (e *engine) run(ctx context.Context) error {
 			e.decide(e.drain(req))
 		case commits <- batch:
 			e.outbox = append([]*fastpay.Promise(nil), e.outbox[len(batch):]...)
+		case plenty <- struct{}{}:
 		case ids := <-e.signed:
 			e.answerSigned(ids)
 		case u := <-e.updates:

@@ -144,6 +144,7 @@ func newEngine(v *Validator) (*engine, error) {
 		requests: make(chan request, v.cfg.Limits.Intake),
 		updates:  make(chan tempo.Update),
 		commits:  make(chan []*fastpay.Promise),
+		plenty:   make(chan struct{}),
 		signed:   make(chan []fastpay.ID),
 		reads:    make(chan readJob, v.cfg.Limits.Intake),
 		results:  make(chan []readResult),
