@@ -240,7 +240,8 @@ func partition(w *world, e event, d dice) {
 	var stranded []*host
 	w.locked(func() {
 		for _, ep := range w.epochs {
-			if isQuorum(ep.committee, func(i int) bool { return !slices.Contains(rest, ep.members[i]) }) {
+			ended := ep.committee.Epoch() < w.activeEpoch().committee.Epoch()
+			if !ended && isQuorum(ep.committee, func(i int) bool { return !slices.Contains(rest, ep.members[i]) }) {
 				stranded = rest
 			}
 		}
