@@ -38,8 +38,10 @@ type Config struct {
 	Chain    Chain
 	Follower Follower
 
-	// Now is the clock, which the follower must share. See [archive.Clock].
-	Now        func() time.Time
+	// Now is the clock for timestamps and durations, which the follower must share. See [archive.Clock].
+	Now func() time.Time
+	// Wall is the machine's clock, which is compared with the chain's times and with expiries. The default is Now.
+	Wall       func() time.Time
 	Jitter     func() float64
 	Boot       [8]byte // distinguishes this run from earlier ones
 	Registerer prometheus.Registerer
@@ -53,7 +55,7 @@ func ConfigOn(p *peer.Peer) Config {
 	return Config{
 		Rules: p.Rules, Node: p.Node, Store: p.Store, Limits: DefaultLimits(), Retention: archive.DefaultRetention(),
 		Chain: p.Chain, Follower: p.Follower,
-		Now: p.Now, Jitter: p.Jitter("aggregator"), Boot: p.Boot, Registerer: p.Registerer, Tracer: p.Tracer, Health: p.Health,
+		Now: p.Now, Wall: p.Wall, Jitter: p.Jitter("aggregator"), Boot: p.Boot, Registerer: p.Registerer, Tracer: p.Tracer, Health: p.Health,
 	}
 }
 
@@ -116,7 +118,7 @@ func New(cfg Config) (*Aggregator, error) {
 	var err error
 	a.assembly, err = peer.Assemble(p2p.RoleAggregator, replica.Config{
 		Rules: cfg.Rules, Limits: cfg.Limits, Chain: cfg.Chain, Store: cfg.Store,
-		Now: cfg.Now, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
+		Now: cfg.Now, Wall: cfg.Wall, Boot: cfg.Boot, Jitter: cfg.Jitter, Registerer: cfg.Registerer, Tracer: cfg.Tracer,
 	})
 	if err != nil {
 		return nil, err

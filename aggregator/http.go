@@ -40,7 +40,7 @@ func (a *Aggregator) HTTP(cfg HTTPConfig) (*httpapi.Server, error) {
 		File: cfg.File, Rules: a.cfg.Rules, Archive: NewBulletin(a.archive, describer), Chain: a.Replica(), Node: a.Node(), Relay: a.relay,
 		Page: page, Describer: describer, Health: a.Health, Demo: cfg.Demo, Version: cfg.Version, Boot: a.cfg.Boot, Hosts: cfg.Hosts, Origins: cfg.Origins,
 		Transfers: a.transfers, Proxies: cfg.Proxies, Limits: cmp.Or(cfg.Limits, httpapi.DefaultLimits()),
-		Now: a.cfg.Now, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
+		Now: a.cfg.Now, Wall: a.cfg.Wall, Registerer: a.cfg.Registerer, Gatherer: cfg.Gatherer,
 	})
 }
 

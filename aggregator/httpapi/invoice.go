@@ -47,7 +47,7 @@ func (s *Server) serveInvoice(ctx context.Context, r *http.Request) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	view := checkout.View{Now: s.cfg.Now(), Quorum: s.cfg.Describer.Readiness(s.committee()).Quorum}
+	view := checkout.View{Now: s.cfg.Wall(), Quorum: s.cfg.Describer.Readiness(s.committee()).Quorum}
 	s.cfg.Chain.Read(func(b *fastpay.Board) { view.Finalized, view.Latest = b.Finalized(), b.Latest() })
 	status, err := s.checkout.Status(ctx, &req, &view)
 	if err != nil {

@@ -53,7 +53,9 @@ type Config struct {
 	Limits  Limits
 
 	// Now is the peer's clock.
-	Now        func() time.Time
+	Now func() time.Time
+	// Wall is the machine's clock, by which payments and payment requests expire. The default is Now.
+	Wall       func() time.Time
 	Registerer prometheus.Registerer
 	Gatherer   prometheus.Gatherer
 }
@@ -103,6 +105,9 @@ func New(cfg Config) (*Server, error) {
 		ring:    newRing(cfg.Limits.Events, cfg.Limits.EventBytes),
 		playing: make(chan struct{}, 1),
 	}
+	if s.cfg.Wall == nil {
+		s.cfg.Wall = cfg.Now
+	}
 	if s.cfg.Health == nil {
 		s.cfg.Health = archiveHealth(&s.cfg)
 	}
@@ -150,7 +155,7 @@ func (s *Server) committee() *fastpay.Committee {
 	var now uint64
 	s.cfg.Chain.Read(func(b *fastpay.Board) { now = b.Finalized().Time })
 	if now == 0 {
-		now = uint64(s.cfg.Now().Unix())
+		now = uint64(s.cfg.Wall().Unix())
 	}
 	return s.cfg.Rules.CommitteeAt(now)
 }

@@ -120,7 +120,7 @@ func (f *Follower) check(ctx context.Context) error {
 	if want := p.Rules.ChainID(); id != want {
 		return fmt.Errorf("%w: chain %d is at %s, network.toml is for chain %d", ErrWrongChain, id, f.host(), want)
 	}
-	if err := CheckVault(ctx, p.Chain, p.Rules, uint64(p.Now().Unix())); err != nil {
+	if err := CheckVault(ctx, p.Chain, p.Rules, uint64(p.Wall().Unix())); err != nil {
 		return err
 	}
 	if p.File.Chain.Public() {

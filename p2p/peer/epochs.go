@@ -62,12 +62,12 @@ func chainTime(r Role) (seconds uint64, known bool) {
 	return seconds, known
 }
 
-// Committee returns the active committee at the role's latest finalized block, or by the peer's clock if the role has
+// Committee returns the active committee at the role's latest finalized block, or by the machine's clock if the role has
 // not seen a block yet.
 func (p *Peer) Committee(r Role) *fastpay.Committee {
 	now, known := chainTime(r)
 	if !known {
-		now = uint64(p.Now().Unix())
+		now = uint64(p.Wall().Unix())
 	}
 	return p.Rules.CommitteeAt(now)
 }

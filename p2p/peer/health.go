@@ -130,11 +130,16 @@ func (w *monitor) clock(was health.Severity) health.Finding {
 	if found.Severity == health.OK {
 		return found
 	}
-	if machine := health.Clock(blockOf(newest.Block), newest.Seen.Add(-w.lead), w.blockTime(), was); machine.Severity != health.OK {
+	lead := w.Now().Round(0).Sub(w.Wall()) // without the monotonic reading, which ignores adjustments
+	switch machine := health.Clock(blockOf(newest.Block), newest.Seen.Add(-lead), w.blockTime(), was); {
+	case machine.Severity != health.OK:
 		return machine
+	case lead < 0:
+		return health.Bad(health.Degraded, "restart the peer",
+			"this machine's clock is right, but the peer's timestamps are %s behind, because it started with a wrong clock", -lead.Round(time.Second))
 	}
 	return health.Bad(health.Degraded, "stop the peer for that long, or start it with an empty data directory",
-		"this machine's clock is right, but the peer's timestamps are %s ahead, because they never go back and an earlier run had a wrong clock", w.lead.Round(time.Second))
+		"this machine's clock is right, but the peer's timestamps are %s ahead, because they never go back and this or an earlier run had a wrong clock", lead.Round(time.Second))
 }
 
 func (w *monitor) blockInterval(was health.Severity) health.Finding {
@@ -148,7 +153,7 @@ func (w *monitor) blockInterval(was health.Severity) health.Finding {
 func (w *monitor) term(health.Severity) health.Finding {
 	now, known := chainTime(w.role)
 	if !known {
-		now = uint64(max(w.Now().Unix(), 0))
+		now = uint64(max(w.Wall().Unix(), 0))
 	}
 	return Term(w.Rules, now)
 }

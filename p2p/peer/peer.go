@@ -77,11 +77,12 @@ type Peer struct {
 	Follower *Follower
 	// Health holds the peer's conditions. The role adds its own, and Run adds those that all roles share.
 	Health *health.Registry
+	// Wall is the machine's clock: Config.Now as it was passed to Open. Use it for comparisons with the chain's times,
+	// because the clock that Config.Clock derives can differ from it by any amount.
+	Wall func() time.Time
 
 	recovery recoveryCheck
 	role     Role // nil before Run
-	// lead is how far Config.Clock is ahead of the machine's clock.
-	lead time.Duration
 }
 
 // walletOutcomes is the size of a wallet's cache of outcomes. A wallet needs only the last outcome of its own lanes and
@@ -113,11 +114,9 @@ func Open(ctx context.Context, cfg Config) (_ *Peer, err error) {
 		return nil, err
 	}
 	if p.Clock != nil {
-		machine := p.Now
-		if p.Now, err = p.Clock(p.Store, machine); err != nil {
+		if p.Now, err = p.Clock(p.Store, p.Wall); err != nil {
 			return nil, err
 		}
-		p.lead = p.Now().Sub(machine())
 	}
 	options := tempo.Options{Now: p.Now, Registerer: p.Registerer, Outcomes: newOutcomes(p.Store), Vault: common.Address(p.File.Chain.Vault)}
 	if p.Node.Role == p2p.RoleClient {
@@ -143,6 +142,7 @@ func (p *Peer) setDefaults() {
 	if p.Now == nil {
 		p.Now = time.Now
 	}
+	p.Wall = p.Now
 	if p.Jitter == nil {
 		p.Jitter = func(string) func() float64 { return rand.Float64 }
 	}
@@ -158,7 +158,7 @@ func (p *Peer) setDefaults() {
 // configureNode sets the node's fields that follow from the network file.
 func (p *Peer) configureNode() (err error) {
 	p.Node.NetworkDigest, p.Node.NetworkParts = p.File.Digest(), p.File.Parts()
-	p.Node.Committee = p.Rules.CommitteeAt(uint64(p.Now().Unix())).ID()
+	p.Node.Committee = p.Rules.CommitteeAt(uint64(p.Wall().Unix())).ID()
 	p.Node.Members, p.Node.Successions = p.members(), p.Successions
 	p.Node.Moved, err = p.loadMoved()
 	p.Node.OnMove = p.saveMove

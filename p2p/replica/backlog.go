@@ -10,7 +10,7 @@ import (
 )
 
 // backlog lists the certified payments that no block has executed. The Board never evicts those, so its limits bound
-// the list.
+// the list. Its times are those of [Config.Wall].
 type backlog struct {
 	waiting  list.List // of *backlogEntry, oldest first
 	progress time.Time // when a block last executed one of them
@@ -23,16 +23,16 @@ type backlogEntry struct {
 }
 
 // trackBacklog adds a payment to the backlog or removes it, according to its stage. The caller holds mu.
-func (r *Replica) trackBacklog(tx *fastpay.Tx, t *stepLog, stage fastpay.Stage, now time.Time) {
+func (r *Replica) trackBacklog(tx *fastpay.Tx, t *stepLog, stage fastpay.Stage) {
 	waits := stage == fastpay.StageCertified || stage == fastpay.StageQueuedOnchain
 	switch entry := t.backlog; {
 	case waits && entry == nil:
-		t.backlog = r.backlog.waiting.PushBack(&backlogEntry{tx, t, now})
+		t.backlog = r.backlog.waiting.PushBack(&backlogEntry{tx, t, r.cfg.Wall()})
 	case !waits && entry != nil:
 		w := r.backlog.waiting.Remove(entry).(*backlogEntry)
 		t.backlog = nil
 		if stage.Executed() {
-			r.backlog.progress = now
+			r.backlog.progress = r.cfg.Wall()
 		}
 		// A peer that starts or catches up also receives QCs that expired long ago.
 		if stage == fastpay.StageExpired && chainTime(tx.Envelope().ValidBefore).After(w.since) {
@@ -50,7 +50,7 @@ func (r *Replica) trackBacklog(tx *fastpay.Tx, t *stepLog, stage fastpay.Stage, 
 func (r *Replica) Backlog() health.Backlog {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now, latest := r.cfg.Now(), chainTime(r.board.Latest().Time)
+	now, latest := r.cfg.Wall(), chainTime(r.board.Latest().Time)
 	ageOf := func(since time.Time) time.Duration { return max(min(now.Sub(since), latest.Sub(since)), 0) }
 	queue := &r.backlog.waiting
 	var out health.Backlog
@@ -59,7 +59,7 @@ func (r *Replica) Backlog() health.Backlog {
 		next = next.Next()
 		id := w.tx.ID()
 		if stage := r.board.Stage(id); stage.Terminal() { // the end of an epoch does not count as a change of the Board
-			r.trackBacklog(w.tx, w.log, stage, now)
+			r.trackBacklog(w.tx, w.log, stage)
 			continue
 		}
 		if r.board.Unread(id) {

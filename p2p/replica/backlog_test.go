@@ -23,7 +23,8 @@ type backlogPeer struct {
 func newBacklogPeer(t *testing.T, now int64) *backlogPeer {
 	p := &backlogPeer{world: newWorld(t), registry: prometheus.NewRegistry(), now: now}
 	p.Replica = p.replica(func(cfg *replica.Config) {
-		cfg.Registerer, cfg.Now = p.registry, func() time.Time { return time.Unix(p.now, 0) }
+		cfg.Registerer, cfg.Wall = p.registry, func() time.Time { return time.Unix(p.now, 0) }
+		cfg.Now = func() time.Time { return time.Unix(p.now, 0).Add(2 * time.Hour) } // the backlog must not depend on it
 		cfg.Limits.Settled = 1
 	})
 	return p

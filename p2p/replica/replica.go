@@ -33,6 +33,8 @@ type Config struct {
 	Store *Store
 	// Now is the peer's clock; only differences matter. The default is time.Now.
 	Now func() time.Time
+	// Wall is the clock that is compared with the chain's times. The default is Now.
+	Wall func() time.Time
 	// Boot identifies this run of the peer. Other peers' cursors from an earlier run restart at the beginning.
 	Boot [8]byte
 	// Jitter returns a number in [0,1), which spreads repairs over time.
@@ -130,6 +132,9 @@ func New(cfg Config) (*Replica, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	if cfg.Wall == nil {
+		cfg.Wall = cfg.Now
+	}
 	r := &Replica{
 		cfg:          cfg,
 		started:      wholeMicros(cfg.Now()),
@@ -178,7 +183,7 @@ func New(cfg Config) (*Replica, error) {
 			i.SetNote(unloadedLog(0))
 		} else {
 			t := r.stepLogOf(i)
-			r.trackBacklog(i.Tx(), t, t.stage, r.started)
+			r.trackBacklog(i.Tx(), t, t.stage)
 		}
 	})
 	r.board.TakeProven()
@@ -265,7 +270,7 @@ func (r *Replica) commit(before uint64) error {
 	for i := range gone { // a payment can be executed and evicted in one change
 		if t, loaded := gone[i].Note().(*stepLog); loaded {
 			stage, _ := gone[i].Stage()
-			r.trackBacklog(gone[i].Tx(), t, stage, now)
+			r.trackBacklog(gone[i].Tx(), t, stage)
 		}
 	}
 	for _, e := range proven {

@@ -206,7 +206,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		}
 	}
 	stage := i.Stage()
-	r.trackBacklog(i.Tx(), t, stage, now)
+	r.trackBacklog(i.Tx(), t, stage)
 	if stage == t.stage {
 		return
 	}
