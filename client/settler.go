@@ -35,8 +35,8 @@ type SelfSettlement struct {
 }
 
 const (
-	// A payment is late if its lane has not advanced for lateBlocks blocks, and it was accepted at least lateAfter ago. The
-	// wallet then sends its QCs to the validators, and settles it if none of them is able to.
+	// A payment is late if its lane has not advanced for lateBlocks blocks, and it has waited for lateAfter. The wallet then
+	// sends its QCs to the validators. If it has accepted the payment and no validator is able to settle it, it does so itself.
 	lateBlocks = 3
 	lateAfter  = 5 * time.Second
 	// Validators that seem able to settle get twice as many blocks, and validatorPatience.
@@ -53,13 +53,15 @@ type feePayer interface {
 	balance(ctx context.Context) (uint256.Int, error)
 }
 
-// lateLane is the accepted, unsettled payments of one payer in one asset.
+// lateLane holds unsettled payments of one payer in one asset.
 type lateLane struct {
 	payments []*fastpay.Tx // by descending seq
 	value    uint256.Int   // their sum
-	accepted time.Time     // of the oldest
+	since    time.Time     // when the oldest began to wait
 	nonce    uint64        // of the lane on the chain
 }
+
+func (l *lateLane) id() common.Hash { return l.payments[0].LaneID() }
 
 // laneProgress is what the settler remembers of a lateLane between blocks.
 type laneProgress struct {
@@ -69,7 +71,17 @@ type laneProgress struct {
 	nextPush uint64 // block
 }
 
-// settler ensures that accepted payments execute before their deadlines, whatever the validators do.
+// laneDelay describes how long a lateLane has waited.
+type laneDelay struct {
+	blocks   uint64        // since its nonce changed
+	waited   time.Duration // by its oldest payment
+	pressing bool          // a third of the time to the deadline has passed
+}
+
+func (d laneDelay) late() bool { return d.blocks >= lateBlocks && d.waited >= lateAfter }
+
+// settler ensures that the validators have the QCs of the wallet's payments, and that accepted payments execute before
+// their deadlines, whatever the validators do.
 type settler struct {
 	c     *Client
 	fees  *feeLedger
@@ -157,31 +169,32 @@ func (s *settler) monitor(ctx context.Context) error {
 	if err := s.fees.update(ctx); err != nil {
 		return err
 	}
-	accepted, now := s.c.orders.Unsettled(), s.c.cfg.Now()
+	certified, accepted, now := s.c.replica.Unsettled(), s.c.orders.Unsettled(), s.c.cfg.Now()
+	maps.Copy(certified, accepted) // acceptance times survive a restart
 	able, broke := s.validators()
 	var push, settle []lateLane
 	var height uint64
 	overdue, urgent := 0, false
 	s.c.replica.Read(func(b *fastpay.Board) {
 		height = b.Latest().Number
-		for _, lane := range s.track(b, accepted) {
-			top := lane.payments[0]
-			progress, waited := s.lanes[top.LaneID()], now.Sub(lane.accepted)
-			stalled := height - min(height, progress.since)
-			late := stalled >= lateBlocks && waited >= lateAfter
-			deadline, _ := b.Deadline(top.ID())
-			pressing := 2*waited >= time.Duration(int64(deadline)-int64(b.Latest().Time))*time.Second
-			if (late || pressing) && height >= progress.nextPush && len(push) < maxPushedLanes {
+		waiting := groupByLane(b, certified)
+		s.track(waiting, height)
+		for _, lane := range byValue(waiting) {
+			d := s.delayOf(b, lane, now)
+			if (d.late() || d.pressing) && height >= s.lanes[lane.id()].nextPush && len(push) < maxPushedLanes {
 				push = append(push, lane)
 			}
-			if pressing || late && (!able || stalled >= 2*lateBlocks && waited >= validatorPatience) {
-				settle, overdue, urgent = append(settle, lane), overdue+len(lane.payments), urgent || pressing
+		}
+		for _, lane := range byValue(groupByLane(b, accepted)) {
+			d := s.delayOf(b, lane, now)
+			if d.pressing || d.late() && (!able || d.blocks >= 2*lateBlocks && d.waited >= validatorPatience) {
+				settle, overdue, urgent = append(settle, lane), overdue+len(lane.payments), urgent || d.pressing
 			}
 		}
 	})
 	if offer(s.pushes, push) {
 		for _, lane := range push {
-			progress := s.lanes[lane.payments[0].LaneID()]
+			progress := s.lanes[lane.id()]
 			progress.nextPush = height + lateBlocks<<min(progress.pushes, maxPushBackoff)
 			progress.pushes++
 		}
@@ -196,36 +209,56 @@ func (s *settler) monitor(ctx context.Context) error {
 	return nil
 }
 
-// track groups the accepted payments that wait for a block by lane, and records each lane's progress. The most valuable
-// lane comes first, so that small payments cannot use up the fee cap before it.
-func (s *settler) track(b *fastpay.Board, accepted map[fastpay.ID]time.Time) []lateLane {
-	byID := make(map[common.Hash]lateLane)
-	for id, at := range accepted {
+// groupByLane returns the lanes of those payments that wait for a block. since holds the time at which each began to wait.
+func groupByLane(b *fastpay.Board, since map[fastpay.ID]time.Time) map[common.Hash]lateLane {
+	lanes := make(map[common.Hash]lateLane)
+	for id, at := range since {
 		item, held := b.Item(id)
 		if !held || !awaitsBlock(item.Stage()) || b.Unread(id) {
 			continue
 		}
 		tx := item.Tx()
-		lane, known := byID[tx.LaneID()]
-		if !known || at.Before(lane.accepted) {
-			lane.accepted = at
+		lane, known := lanes[tx.LaneID()]
+		if !known || at.Before(lane.since) {
+			lane.since = at
 		}
 		below, _ := item.Below()
 		lane.payments, lane.nonce = append(lane.payments, tx), tx.Seq()-uint64(below)
 		lane.value.Add(&lane.value, new(tx.Amount()))
-		byID[tx.LaneID()] = lane
+		lanes[tx.LaneID()] = lane
 	}
-	maps.DeleteFunc(s.lanes, func(id common.Hash, p *laneProgress) bool {
-		lane, waiting := byID[id]
-		return !waiting || lane.nonce != p.nonce
-	})
-	for id, lane := range byID {
+	for _, lane := range lanes {
 		slices.SortFunc(lane.payments, func(x, y *fastpay.Tx) int { return cmp.Compare(y.Seq(), x.Seq()) })
+	}
+	return lanes
+}
+
+// byValue returns the most valuable lane first, so that small payments cannot use up the fee cap before it.
+func byValue(lanes map[common.Hash]lateLane) []lateLane {
+	return slices.SortedFunc(maps.Values(lanes), func(x, y lateLane) int { return cmp.Or(y.value.Cmp(&x.value), x.since.Compare(y.since)) })
+}
+
+// track records the progress of the waiting lanes at a block, and forgets all other lanes.
+func (s *settler) track(waiting map[common.Hash]lateLane, height uint64) {
+	maps.DeleteFunc(s.lanes, func(id common.Hash, p *laneProgress) bool {
+		lane, waits := waiting[id]
+		return !waits || lane.nonce != p.nonce
+	})
+	for id, lane := range waiting {
 		if s.lanes[id] == nil {
-			s.lanes[id] = &laneProgress{nonce: lane.nonce, since: b.Latest().Number}
+			s.lanes[id] = &laneProgress{nonce: lane.nonce, since: height}
 		}
 	}
-	return slices.SortedFunc(maps.Values(byID), func(x, y lateLane) int { return cmp.Or(y.value.Cmp(&x.value), x.accepted.Compare(y.accepted)) })
+}
+
+// delayOf returns the delay of a tracked lane.
+func (s *settler) delayOf(b *fastpay.Board, lane lateLane, now time.Time) laneDelay {
+	latest, waited := b.Latest(), now.Sub(lane.since)
+	deadline, _ := b.Deadline(lane.payments[0].ID())
+	return laneDelay{
+		blocks: latest.Number - min(latest.Number, s.lanes[lane.id()].since), waited: waited,
+		pressing: 2*waited >= time.Duration(int64(deadline)-int64(latest.Time))*time.Second,
+	}
 }
 
 // settle pays for the settlement of lanes. A failure is retried after the next block.

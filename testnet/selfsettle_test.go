@@ -209,6 +209,33 @@ func TestPayeeSendsAQCThatNoValidatorHolds(t *testing.T) {
 	})
 }
 
+// No wallet has accepted the payment, and one of the two that hold its QC goes offline. The other one is enough.
+// The blocks are short, so that no validator finds the QC by a periodic sync first.
+func TestEitherWalletSendsAQCThatNoValidatorHolds(t *testing.T) {
+	t.Parallel()
+	for remains, leaves := range map[string]string{"alice": "bob", "bob": "alice"} {
+		t.Run(remains, func(t *testing.T) {
+			t.Parallel()
+			inBubble(t, func(t *testing.T, ctx context.Context) {
+				v := startReady(t, ctx, 1, func(cfg *testnet.Config) { cfg.Aggregators, cfg.BlockTime = 0, time.Second })
+				defer v.close(t)
+				v.net.Partition([]string{"dave"}, []string{"edgar"})
+				id := pay(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
+				waitStage(t, ctx, v.Peer(remains), id, fastpay.StageCertified)
+				v.crash(t, leaves)
+				waitBlocks(t, ctx, v.Peer(remains), 1)
+				for _, p := range v.validators() {
+					require.Equal(t, fastpay.StageAccepted, stage(p, id), p.Name)
+				}
+				waitBlocks(t, ctx, v.Peer(remains), 9)
+				require.True(t, stage(v.Peer(remains), id).Executed())
+				require.Positive(t, metric(t, v.Peer(remains), metricPushed, nil))
+				require.Zero(t, metric(t, v.Peer(remains), metricSelfFees, nil))
+			})
+		})
+	}
+}
+
 func TestPayeeIsIdleOnAHealthyNetwork(t *testing.T) {
 	forKinds(t, bothKinds, func(t *testing.T, ctx context.Context, kind func(*testnet.Config)) {
 		s := startShops(t, ctx, kind, nil)

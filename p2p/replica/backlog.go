@@ -74,6 +74,19 @@ func (r *Replica) Backlog() health.Backlog {
 	return out
 }
 
+// Unsettled returns the certified payments that no block has executed, each with the time at which this run first saw
+// it certified. It can include payments whose lanes the node has not reported yet.
+func (r *Replica) Unsettled() map[fastpay.ID]time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	since := make(map[fastpay.ID]time.Time, r.backlog.waiting.Len())
+	for e := r.backlog.waiting.Front(); e != nil; e = e.Next() {
+		w := e.Value.(*backlogEntry)
+		since[w.tx.ID()] = w.since
+	}
+	return since
+}
+
 // chainTime converts chain seconds to a time.
 func chainTime(seconds uint64) time.Time { return time.Unix(int64(min(seconds, 1<<40)), 0) }
 
