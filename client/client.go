@@ -233,6 +233,9 @@ func (c *Client) narrowFollower() {
 func (c *Client) followChain(ctx context.Context) error {
 	c.narrowFollower()
 	return c.cfg.Follower.Run(ctx, func(u tempo.Update) error {
+		if err := c.guard.scan(); err != nil { // the update may evict finished payments
+			return err
+		}
 		peer.Advance(c.replica, u)
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
 		c.settler.blocks.Notify()

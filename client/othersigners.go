@@ -220,8 +220,8 @@ func (r *signerGuard) foreign(i fastpay.Item) bool {
 	return (!used || at.Number > r.historyEnd) && !replica.Returned(i)
 }
 
-// check scans for new payments of other wallets, and returns ErrRival if the account has one.
-func (r *signerGuard) check(account common.Address) error {
+// scan records new payments of other wallets. It must run before the Board can evict them.
+func (r *signerGuard) scan() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	detected := make(map[common.Address]fastpay.ID)
@@ -240,19 +240,27 @@ func (r *signerGuard) check(account common.Address) error {
 		})
 		r.version = b.Version()
 	})
-	if len(detected) > 0 {
-		w := r.client.cfg.Store.NewWrite()
-		for from, id := range detected {
-			r.found[from] = id
-			if err := w.Set(otherSignerKey(from), id[:]); err != nil {
-				return err
-			}
-			logger.Errorw("another wallet pays from an account, this wallet has stopped paying from it", "account", from, "tx", id)
-		}
-		if err := r.client.cfg.Store.Commit(w, true); err != nil {
+	if len(detected) == 0 {
+		return nil
+	}
+	w := r.client.cfg.Store.NewWrite()
+	for from, id := range detected {
+		r.found[from] = id
+		if err := w.Set(otherSignerKey(from), id[:]); err != nil {
 			return err
 		}
+		logger.Errorw("another wallet pays from an account, this wallet has stopped paying from it", "account", from, "tx", id)
 	}
+	return r.client.cfg.Store.Commit(w, true)
+}
+
+// check scans for new payments of other wallets, and returns ErrRival if the account has one.
+func (r *signerGuard) check(account common.Address) error {
+	if err := r.scan(); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if id, found := r.found[account]; found {
 		return fmt.Errorf("%w: payment %s of %s was not made here, so another program or a copy of this wallet uses its key. "+
 			"Nothing was signed, because two signers could lock the account", ErrRival, id, account)
@@ -267,7 +275,7 @@ func otherSignerKey(account common.Address) []byte {
 // Rival returns a payment that another wallet has made from one of this wallet's accounts since the last
 // [Client.Resume].
 func (c *Client) Rival(account common.Address) (id fastpay.ID, found bool) {
-	if err := c.guard.check(account); err != nil && !errors.Is(err, ErrRival) {
+	if err := c.guard.scan(); err != nil {
 		logger.Errorw("storing another wallet's payment failed", "error", err)
 	}
 	c.guard.mu.Lock()
@@ -290,7 +298,7 @@ func (c *Client) Resume(account common.Address) error {
 		return err
 	}
 	r := c.guard
-	if err := r.check(account); err != nil && !errors.Is(err, ErrRival) {
+	if err := r.scan(); err != nil {
 		return err // the scan first records the findings for other accounts, which acceptKnown would hide
 	}
 	r.mu.Lock()

@@ -1,12 +1,14 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
+	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
@@ -135,4 +137,39 @@ func TestEvictedOwnPaymentIsNoRival(t *testing.T) {
 	w.report(c, tx, 3)
 	_, found := c.Rival(c.Address())
 	require.False(t, found)
+}
+
+// updates is a Follower that reports a fixed series of updates, and then returns.
+type updates []tempo.Update
+
+func (us updates) Run(_ context.Context, handle func(tempo.Update) error) error {
+	for _, u := range us {
+		if err := handle(u); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Another wallet's payment becomes final and is evicted before this wallet pays again.
+func TestEvictedRivalPaymentStopsTheWallet(t *testing.T) {
+	w := newWorld(t, 4)
+	theirs, at := signedElsewhere(t, w, 1_000, 1)[0], tempo.Header{Number: 3, Time: 1_001}
+	cfg := w.config(w.store(vfs.NewMem()))
+	cfg.Board = fastpay.DefaultBoardLimits()
+	cfg.Board.Settled = 0
+	cfg.Follower = updates{{Latest: at, Finalized: at, Outcomes: []tx76.Outcome{w.outcome(theirs, at.Number, true)}}, {Latest: at, Finalized: at}}
+	c, err := New(cfg)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, errors.Join(c.node.Close(), cfg.Store.Close())) }()
+	c.guard.source = noHistory{}
+	require.NoError(t, c.guard.run(t.Context()))
+	w.report(c, theirs, 3)
+	require.NoError(t, c.replica.Update(func(b *fastpay.Board) { b.RetainFrom(0) })) // the order book is not running
+
+	require.NoError(t, c.followChain(t.Context()))
+	c.replica.Read(func(b *fastpay.Board) { require.Zero(t, b.Len()) })
+	id, found := c.Rival(c.Address())
+	require.True(t, found)
+	require.Equal(t, theirs.ID(), id)
 }
