@@ -161,6 +161,9 @@ func (c *Committee) Total() uint64 { return c.total }
 // Quorum returns the weight that a QC requires.
 func (c *Committee) Quorum() uint64 { return c.quorum }
 
+// IncludesHonest reports whether members of a total weight are more than can be dishonest.
+func (c *Committee) IncludesHonest(weight uint64) bool { return weight > c.total-c.quorum }
+
 // Index returns the signer index of a vote key.
 func (c *Committee) Index(key ed25519.PublicKey) (int, bool) {
 	if len(key) != ed25519.PublicKeySize {

@@ -37,6 +37,19 @@ func Head(node string, newest Block, age, blockTime time.Duration) Finding {
 	return Good("%s is at height %d; that block arrived %s ago", nodeAt(node), newest.Number, age.Round(100*time.Millisecond))
 }
 
+// Lags reports whether the latest block of a chain node is too far behind a block that is known from elsewhere. Both the
+// height and the time must differ, so that neither a fast chain nor the first block after a halt counts.
+func Lags(newest, other Block, blockTime time.Duration) bool {
+	return other.Number > newest.Number+staleBlocks && other.timestamp().Sub(newest.timestamp()) > StaleAfter(blockTime)
+}
+
+// Lagging returns the finding for a chain node that delivers new blocks, but is behind the height that validators report
+// as final.
+func Lagging(node string, newest Block, final uint64) Finding {
+	return Bad(Degraded, "wait until the peer has caught up; if it stays behind, check the chain node, or point chain.rpc to a faster one",
+		"%s has delivered the blocks up to height %d, but validators report that block %d is final", nodeAt(node), newest.Number, final)
+}
+
 // NoBlock returns the finding for a chain node that reports no blocks.
 func NoBlock(node, why string) Finding {
 	return Bad(Down, checkNodeRemedy, "%s %s", nodeAt(node), why)

@@ -57,6 +57,19 @@ func TestChainIsChecked(t *testing.T) {
 	})
 }
 
+func TestLagRequiresHeightAndTime(t *testing.T) {
+	newest := Block{50, 10_000}
+	for other, want := range map[Block]bool{
+		{54, 10_016}: true,
+		{54, 10_015}: false, // three block times
+		{53, 20_000}: false, // the chain has resumed after a halt
+		{90, 10_004}: false, // a fast chain
+		{10, 9_000}:  false,
+	} {
+		require.Equal(t, want, Lags(newest, other, 5*time.Second), "%+v", other)
+	}
+}
+
 // If the block time differs from the network file, the finding gives both values.
 func TestBlockTimeIsChecked(t *testing.T) {
 	// of returns blocks whose intervals repeat the given ones, in seconds.

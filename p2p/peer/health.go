@@ -3,6 +3,7 @@ package peer
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -54,7 +55,7 @@ func (w *monitor) blocks() (newest replica.BlockSeen, final fastpay.Block, first
 
 func blockOf(b fastpay.Block) health.Block { return health.Block{Number: b.Number, Time: b.Time} }
 
-// chain checks that the chain node responds and reports new blocks.
+// chain checks that the chain node responds, reports new blocks, and keeps up with the nodes of the validators.
 func (w *monitor) chain(health.Severity) health.Finding {
 	node, _ := w.Chain.Node()
 	newest, _, _, seen := w.blocks()
@@ -71,7 +72,26 @@ func (w *monitor) chain(health.Severity) health.Finding {
 	if since := w.Chain.Silent(); !since.IsZero() && now.Sub(since) > health.StaleAfter(0) {
 		return health.NoBlock(node, fmt.Sprintf("has reported no new block for %s and is not responding", age.Round(time.Second)))
 	}
-	return health.Head(node, blockOf(newest.Block), age, w.blockTime())
+	found := health.Head(node, blockOf(newest.Block), age, w.blockTime())
+	if final, ahead := w.finalAhead(blockOf(newest.Block)); ahead && found.Severity == health.OK {
+		return health.Lagging(node, blockOf(newest.Block), final)
+	}
+	return found
+}
+
+// finalAhead returns a height that validators report as final, if an honest one is far ahead of this peer's newest block.
+func (w *monitor) finalAhead(newest health.Block) (height uint64, ahead bool) {
+	c := w.Committee(w.role)
+	var heads []*fastpay.Head
+	w.role.Replica().Read(func(b *fastpay.Board) { heads = b.Heads(c.ID()) })
+	var weight uint64
+	height = math.MaxUint64
+	for _, h := range heads {
+		if v := h.View(); health.Lags(newest, health.Block{Number: v.FinalizedHeight, Time: v.FinalizedTime}, w.blockTime()) {
+			height, weight = min(height, v.FinalizedHeight), weight+c.Weight(h.Signer())
+		}
+	}
+	return height, c.IncludesHonest(weight)
 }
 
 // backup checks that the peer uses its primary chain node.
@@ -114,7 +134,7 @@ func (w *monitor) fork(health.Severity) health.Finding {
 		weight += c.Weight(f.Signer)
 	}
 	severity, first := health.Degraded, forks[0]
-	if weight > (c.Total()-1)/3 {
+	if c.IncludesHonest(weight) {
 		severity = health.Down
 	}
 	return health.Bad(severity, "compare both with a third node: one of them follows a fork, or the validator is lying; do not accept payments until this is resolved",

@@ -176,7 +176,7 @@ groups:
           runbook: docs/runbook.md#any-other-condition
 
       - alert: AllegroDegraded
-        expr: allegro_health_condition{name!~"quorum|term|signing|chain|fork|sponsor|unsettled|income|backlog|overload", severity="degraded"} == 1
+        expr: allegro_health_condition{name!~"quorum|term|signing|fork|sponsor|unsettled|income|backlog|overload", severity="degraded"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

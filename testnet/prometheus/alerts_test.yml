@@ -105,6 +105,20 @@ tests:
               summary: "alice needs attention: health condition gossip is degraded."
               runbook: docs/runbook.md#any-other-condition
 
+  - name: a chain node that lags
+    interval: 15s
+    input_series:
+      - series: allegro_health_condition{instance="alice", name="chain", severity="degraded"}
+        values: 1x30
+    alert_rule_test:
+      - alertname: AllegroDegraded
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: alice, name: chain}
+            exp_annotations:
+              summary: "alice needs attention: health condition chain is degraded."
+              runbook: docs/runbook.md#any-other-condition
+
   - name: a validator that recovers, and one that does not
     interval: 15s
     input_series:

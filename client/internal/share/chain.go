@@ -42,12 +42,9 @@ func (u *unsharedChain) highestShared(c *fastpay.Committee) *fastpay.Tx {
 	var weight uint64
 	descending := func(x, y int) int { return cmp.Compare(u.confirmed[y].Seq(), u.confirmed[x].Seq()) }
 	for _, signer := range slices.SortedFunc(maps.Keys(u.confirmed), descending) {
-		if weight += c.Weight(signer); includesHonest(c, weight) {
+		if weight += c.Weight(signer); c.IncludesHonest(weight) {
 			return u.confirmed[signer]
 		}
 	}
 	return nil
 }
-
-// includesHonest reports whether a weight is more than can be dishonest.
-func includesHonest(c *fastpay.Committee, weight uint64) bool { return weight > c.Total()-c.Quorum() }

@@ -57,7 +57,7 @@ func assign(b *fastpay.Board, chain *unsharedChain, recipients []recipient) (def
 		switch {
 		case !payment.Voted(r.Index):
 			continue
-		case !includesHonest(payment.Committee(), weight):
+		case !payment.Committee().IncludesHonest(weight):
 			weight, expected = weight+r.Weight, max(expected, r.took)
 		case time.Since(chain.since) < min(max(hedgeFactor*expected, minHedge), maxHedge):
 			return true
