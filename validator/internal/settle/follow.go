@@ -64,6 +64,7 @@ func (s *Settler) takeChanges(b *fastpay.Board) (certified []newPayment, ended [
 		}
 	})
 	s.cursor = b.Version()
+	b.RetainFrom(s.cursor + 1) // a payment that is evicted before the next call would stay open forever
 	for i, p := range certified {
 		certified[i].deadline, _ = b.Deadline(p.tx.ID())
 	}
