@@ -121,7 +121,11 @@ func (d *direct) gather(payments []*unsettled) []*attempt {
 				continue
 			}
 			var below []*attempt
+			var dependencies []fastpay.ID // they include the credits that predecessors cite
 			order := d.closure(b, u, func(id fastpay.ID) bool {
+				if id != u.tx.ID() {
+					dependencies = append(dependencies, id)
+				}
 				if h := held[id]; h != nil {
 					below = append(below, h)
 					return true
@@ -138,7 +142,7 @@ func (d *direct) gather(payments []*unsettled) []*attempt {
 			}
 			if held[u.tx.ID()] == nil {
 				u.retry = d.cfg.Now().Add(settleInterval) // it waits for a receipt, and so do the payments that depend on it
-				d.awaitRead(b, u, u.tx.Envelope().Parents...)
+				d.awaitRead(b, u, dependencies...)
 			}
 		}
 	})

@@ -38,6 +38,35 @@ func TestEvictedParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
 	}
 }
 
+// A payment cites nothing itself. Its predecessor is executed, and cites a parent that was evicted and then received again.
+func TestPredecessorsParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
+	s := newSettling(t)
+	s.cfg.InOrder = false
+	env := s.tx(0, 0, "").Envelope()
+	env.Recipient = s.tx(1, 0, "").Sender()
+	parent, err := s.cfg.Rules.SignTx(env, s.key("payer", 0))
+	require.NoError(t, err)
+	first := s.tx(1, 0, "", parent.ID())
+	env = s.tx(1, 1, "").Envelope()
+	env.Prev = first.ID()
+	second, err := s.cfg.Rules.SignTx(env, s.key("payer", 1))
+	require.NoError(t, err)
+	s.certify(parent, first, second)
+	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
+		b.NoteNonce(first.Lane(), 1, at(1))
+		b.NoteOutcome(outcomeOf(s.committee, first, 1))
+	}))
+	s.settle(t.Context(), s.follow())
+	require.Equal(t, fastpay.StageCertified, s.stage(second))
+
+	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
+		b.NoteNonce(parent.Lane(), 1, at(1))
+		b.NoteOutcome(outcomeOf(s.committee, parent, 1))
+	}))
+	s.settle(t.Context(), s.follow())
+	require.Equal(t, fastpay.StageQueuedOnchain, s.stage(second))
+}
+
 func TestPaymentThatIsExecutedDuringItsReadIsNotResumed(t *testing.T) {
 	s := newSettling(t)
 	child := s.tx(1, 0, "", s.tx(0, 0, "").ID())
