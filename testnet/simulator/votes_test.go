@@ -53,6 +53,9 @@ func (w *world) checkRepeatedVote(h *host, p *payment, asked time.Time) {
 	if p == nil || p.forged || !w.pendingAt(time.Now())(p) || !h.sound(asked, time.Now()) {
 		return
 	}
+	if w.evicts() && p.ValidBefore <= w.finalTime() {
+		return // the remnant of an expired payment has no vote (section 4.4)
+	}
 	if since := p.holders[slices.Index(p.epoch.members, h)][h]; since.After(h.boot().from) && since.Before(asked) && p.epoch == w.activeEpoch() {
 		w.failLocked(checkVoting, "%s refuses %s, for which it has voted", h.name, w.describe(p))
 	}
