@@ -9,16 +9,22 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// credit returns a payer's first payment, which goes to another payer.
+func (s *fixture) credit(from, to int) *fastpay.Tx {
+	env := s.tx(from, 0, "").Envelope()
+	env.Recipient = s.tx(to, 0, "").Sender()
+	tx, err := s.cfg.Rules.SignTx(env, s.key("payer", from))
+	require.NoError(s.t, err)
+	return tx
+}
+
 // The fixture's clock stands still, so no timer causes these submissions.
 func TestEvictedParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
 	for name, fetched := range map[string]bool{"unknown parent": false, "parent fetched again": true} {
 		t.Run(name, func(t *testing.T) {
 			s := newSettling(t)
 			s.cfg.InOrder = false
-			env := s.tx(0, 0, "").Envelope()
-			env.Recipient = s.tx(1, 0, "").Sender()
-			parent, err := s.cfg.Rules.SignTx(env, s.key("payer", 0))
-			require.NoError(t, err)
+			parent := s.credit(0, 1)
 			child := s.tx(1, 0, "", parent.ID())
 			if s.certify(child); fetched {
 				s.certify(parent)
@@ -42,12 +48,9 @@ func TestEvictedParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
 func TestPredecessorsParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
 	s := newSettling(t)
 	s.cfg.InOrder = false
-	env := s.tx(0, 0, "").Envelope()
-	env.Recipient = s.tx(1, 0, "").Sender()
-	parent, err := s.cfg.Rules.SignTx(env, s.key("payer", 0))
-	require.NoError(t, err)
+	parent := s.credit(0, 1)
 	first := s.tx(1, 0, "", parent.ID())
-	env = s.tx(1, 1, "").Envelope()
+	env := s.tx(1, 1, "").Envelope()
 	env.Prev = first.ID()
 	second, err := s.cfg.Rules.SignTx(env, s.key("payer", 1))
 	require.NoError(t, err)
