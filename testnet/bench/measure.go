@@ -52,6 +52,7 @@ func Measure(ctx context.Context, cfg Config, load Load) (*Document, error) {
 // floor measures the floor for a run of the given duration.
 func (c *Config) floor(ctx context.Context, run time.Duration) (*Floor, error) {
 	c.report("the floor", 0)
+	collect()
 	return MeasureFloor(ctx, FloorConfig{
 		Validators: c.Validators, RoundTrip: c.RoundTrip, Dir: c.Dir, For: min(max(run/floorShare, leastFloor), mostFloor),
 	})
@@ -107,6 +108,7 @@ func withNetwork(ctx context.Context, cfg Config, do func(*Network) error) (err 
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	cfg.Dir = dir
+	collect()
 	n, err := Start(ctx, cfg)
 	if err != nil {
 		return err

@@ -71,11 +71,18 @@ func (n *Network) usage() (Usage, error) {
 	return u, nil
 }
 
+// collect frees all garbage and returns its memory to the operating system. Each measurement starts with it. Otherwise the
+// collector's goal would remain a multiple of the previous network's heap, and the measurement would allocate from new pages
+// throughout, each of which costs a page fault.
+func collect() {
+	runtime.GC()
+	debug.FreeOSMemory() // also frees finalized objects, and leaves an idle peer no memory to return later
+}
+
 // heap returns the bytes in use after a garbage collection.
 func heap() uint64 {
 	var memory runtime.MemStats
-	runtime.GC()
-	debug.FreeOSMemory() // also frees finalized objects, and leaves an idle peer no memory to return later
+	collect()
 	runtime.ReadMemStats(&memory)
 	return memory.HeapAlloc
 }
