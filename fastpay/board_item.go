@@ -109,7 +109,14 @@ func (i Item) Note() any { return i.rec.note }
 func (i Item) SetNote(note any) { i.rec.note = note }
 
 // DeferCertificates returns a function that builds the certificates of the payment's current votes, which is costly. The
-// function does not use the Board.
-func (i Item) DeferCertificates() func() []*Certificate {
-	return (&record{votes: slices.Clone(i.rec.votes)}).certificates
+// function does not use the Board. It also returns the number of leaves in the Merkle trees that it had to build; a batch
+// keeps its tree until the next garbage collection.
+func (i Item) DeferCertificates() func() (_ []*Certificate, leaves int) {
+	votes := slices.Clone(i.rec.votes)
+	return func() (_ []*Certificate, leaves int) {
+		for _, v := range votes {
+			leaves += v.from.treeCost()
+		}
+		return (&record{votes: votes}).certificates(), leaves
+	}
 }

@@ -68,11 +68,17 @@ func newVote(signer, index int, from ballot) vote { return vote{int32(signer), i
 // ballot is a message that carries votes: a [Batch], an [Excerpt] or a [Certificate].
 type ballot interface {
 	certificate(index int) *Certificate
+	// treeCost returns the number of leaves of the Merkle tree that the next certificate requires, or 0 if none has to be built.
+	treeCost() int
 }
 
 func (b *Batch) certificate(index int) *Certificate   { return b.Certificate(index) }
 func (x *Excerpt) certificate(index int) *Certificate { return x.Certificate(index) }
 func (c *Certificate) certificate(int) *Certificate   { return c }
+
+func (b *Batch) treeCost() int     { return b.tree.unlessCached(len(b.ids)) }
+func (x *Excerpt) treeCost() int   { return x.tree.unlessCached(len(x.ids) + len(x.proof)) }
+func (*Certificate) treeCost() int { return 0 }
 
 // appendCertificate appends the encoding of the vote's certificate, without allocating one.
 func (v vote) appendCertificate(dst []byte) []byte {

@@ -1,7 +1,9 @@
 package p2p_test
 
 import (
+	"context"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -26,6 +28,36 @@ func TestSenderOfWorthlessPaymentsIsThrottled(t *testing.T) {
 		require.NoError(s, stranger.PublishPayments(s.Context(), s.world.Now.ID(), payments[2:]))
 		time.Sleep(time.Second)
 		require.Len(s, v.rec.Payments(), 2, "the debt has decayed")
+	})
+}
+
+// A payee that fetches predecessors under load requests a few payments from each of the same large batches.
+func TestSyncIsChargedOnlyForTreesThatWereBuilt(t *testing.T) {
+	simulate(t, 4, func(s *simulation) {
+		v, w := s.startAll()[0], s.startWallet("wallet", s.world.Account(0))
+		s.ready(w)
+		tx := s.world.Tx(s.world.Now, 0, 0)
+		ids := []fastpay.ID{tx.ID()}
+		for i := range fastpay.MaxBatch - 1 {
+			ids = append(ids, fastpay.ID{byte(i >> 8), byte(i)})
+		}
+		item := p2p.SyncItem{Tx: tx, Stage: fastpay.StageCertified}
+		for signer := range s.world.Now.Len() {
+			batch := s.world.Batch(s.world.Now, signer, ids...)
+			item.Certificates = append(item.Certificates, batch.Certificate(slices.Index(batch.IDs(), tx.ID())))
+		}
+		throttled := func(leaves int) float64 {
+			v.rec.SyncBy(func(context.Context, p2p.PeerID, p2p.SyncRequest) (p2p.SyncResponse, error) {
+				return p2p.SyncResponse{Items: []p2p.SyncItem{item}, Leaves: leaves}, nil
+			})
+			for range 50 {
+				_, err := w.Sync(s.Context(), v.ID(), p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: []fastpay.ID{tx.ID()}})
+				require.NoError(s, err)
+			}
+			return v.count("allegro_throttled_total", "input", "sync")
+		}
+		require.Zero(s, throttled(0))
+		require.Positive(s, throttled(len(item.Certificates)*len(ids)))
 	})
 }
 

@@ -80,6 +80,9 @@ type SyncResponse struct {
 
 	// Dropped counts the payments and certificates that [Node.Sync] removed because they were invalid or not requested.
 	Dropped int
+	// Leaves counts the leaves of the Merkle trees that a [Responder] built for the certificates. It is not sent. The node
+	// charges the requester for this work.
+	Leaves int
 }
 
 // SyncItem is a payment with the responder's votes, rejections and stage for it.

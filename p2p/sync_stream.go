@@ -2,7 +2,6 @@ package p2p
 
 import (
 	"context"
-	"crypto/ed25519"
 	"fmt"
 
 	"github.com/allegro-p2p/allegro/p2p/internal/quota"
@@ -84,16 +83,11 @@ func (n *Node) answerSync(ctx context.Context, from PeerID, req SyncRequest) ([]
 // namesPerCost is the number of names that cost one unit.
 const namesPerCost = 4
 
-// cost estimates the work of building a response. A certificate's proof requires the Merkle tree of its whole batch.
+// cost estimates the work of building a response.
 func (r *SyncResponse) cost() int {
-	cost, batches := len(r.Names)/namesPerCost, make(map[[ed25519.SignatureSize]byte]bool)
+	cost := len(r.Names)/namesPerCost + r.Leaves
 	for _, item := range r.Items {
 		cost += quota.CostItem * (1 + len(item.Certificates))
-		for _, c := range item.Certificates {
-			if _, votes, _, signature := c.Proof(); !batches[signature] {
-				cost, batches[signature] = cost+int(votes), true
-			}
-		}
 	}
 	return cost
 }

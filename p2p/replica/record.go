@@ -46,14 +46,14 @@ func (r *Record) CameToNothing() bool {
 type partialRecord struct {
 	Record
 	committee    *fastpay.Committee
-	certificates func() []*fastpay.Certificate // nil if Record is complete
+	certificates func() ([]*fastpay.Certificate, int) // nil if Record is complete
 }
 
 // complete returns the whole Record.
 func (p partialRecord) complete() Record {
 	rec := p.Record
 	if p.certificates != nil {
-		rec.Certificates = p.certificates()
+		rec.Certificates, _ = p.certificates()
 		rec.QC = fastpay.NewQC(p.committee, rec.Tx, rec.Certificates)
 	}
 	return rec

@@ -50,7 +50,7 @@ func (r *Replica) Sync(ctx context.Context, _ p2p.PeerID, req p2p.SyncRequest) (
 // syncItems answers a request for payments. It builds their certificates without the lock.
 func (r *Replica) syncItems(req *p2p.SyncRequest) (resp p2p.SyncResponse) {
 	var positions []uint64
-	var certificates []func() []*fastpay.Certificate
+	var certificates []func() ([]*fastpay.Certificate, int)
 	r.Read(func(*fastpay.Board) {
 		resp.More, resp.Next = r.page(req, func(position uint64, i fastpay.Item) {
 			if !slices.Contains(r.drafts, i.ID()) {
@@ -60,7 +60,8 @@ func (r *Replica) syncItems(req *p2p.SyncRequest) (resp p2p.SyncResponse) {
 		})
 	})
 	for i, build := range certificates {
-		resp.Items[i].Certificates = build()
+		built, leaves := build()
+		resp.Items[i].Certificates, resp.Leaves = built, resp.Leaves+leaves
 	}
 	if n := p2p.FitSync(resp.Items); n < len(resp.Items) {
 		resp.Items, resp.More, resp.Next = resp.Items[:n], true, r.cursorAt(positions[max(n-1, 0)])

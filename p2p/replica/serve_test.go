@@ -2,6 +2,8 @@ package replica_test
 
 import (
 	"context"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -132,6 +134,29 @@ func TestUnknownIDsAreLeftOut(t *testing.T) {
 	resp := syncOf(t, r, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: []fastpay.ID{{1}, txs[1].ID(), {2}, txs[0].ID()}})
 	require.Equal(t, []fastpay.ID{txs[1].ID(), txs[0].ID()}, idsOf(resp.Items))
 	require.False(t, resp.More)
+}
+
+// A response counts a Merkle tree only if it had to build it.
+func TestResponseCountsTheTreesThatItBuilds(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	w := newWorld(t)
+	r, txs := w.replica(nil), w.txs(10)
+	add(t, r, txs...)
+	var ids []fastpay.ID
+	for _, tx := range txs {
+		ids = append(ids, tx.ID())
+	}
+	slices.SortFunc(ids, fastpay.ID.Cmp)
+	require.NoError(t, r.Update(func(b *fastpay.Board) {
+		require.NoError(t, b.AddBatch(w.batch(0, ids...)))
+		require.NoError(t, b.AddExcerpt(w.batch(1, ids...).Excerpt([]int{0, 1, 2, 3})))
+	}))
+	leaves := func(ids []fastpay.ID) int { return syncOf(t, r, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: ids}).Leaves }
+	for range 2 {
+		runtime.GC()
+		require.Equal(t, len(ids)+4+2, leaves(ids[:3]), "the batch, and the excerpt with the two hashes of its proof")
+		require.Zero(t, leaves(ids[3:]))
+	}
 }
 
 // Each payment appears once across the pages.
