@@ -21,10 +21,17 @@ export const README_SHOTS = process.env['ALLEGRO_README_SHOTS'];
  * would compile its scripts for speed that it never gets to use.
  */
 export async function launch(...flags: string[]): Promise<Browser> {
-  return chromium.launch({
+  const options = {
     executablePath: process.env['ALLEGRO_CHROMIUM'] ?? '/usr/bin/chromium-headless-shell',
     args: ['--in-process-gpu', '--js-flags=--no-opt', ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []), ...flags], // there is no GPU; root has no sandbox
-  });
+  };
+  try {
+    return await chromium.launch(options);
+  } catch (error) {
+    // Chromium occasionally crashes while it starts, before it has loaded any page.
+    console.warn('starting the browser again:', error);
+    return chromium.launch(options);
+  }
 }
 
 /** A visitor's tab. faults gathers whatever the page should not have done. */
