@@ -136,7 +136,8 @@ func TestVaultSettleRaisesItsTipBeforeTheDeadline(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, contract.V2, func(l *lab) {
 				qc := l.payroll(1)
-				time.Sleep(time.Until(time.Unix(int64(qc.Tx().Envelope().ValidBefore), 0)) - c.left - 5*time.Second)
+				// The wait ends between two blocks. A block that is being built at that instant would lack the other calls.
+				time.Sleep(time.Until(time.Unix(int64(qc.Tx().Envelope().ValidBefore), 0)) - c.left - 4*time.Second)
 				l.fillBlocks(16, c.others, c.tips, []byte{0xfe})
 				b := l.newBatcher()
 				head, err := l.cfg.Chain.Header(l.t.Context(), tempo.Latest)
