@@ -1,7 +1,7 @@
 // Package window limits the payments that a wallet has in flight to what the validators can certify promptly.
 //
-// Peers assume that a vote is lost if it has not arrived after a second, and request it again. If the vote was only waiting in
-// a queue, those requests make the queue longer. Excess payments therefore wait in the wallet, before they are signed.
+// Payments beyond that limit would only wait in the validators' queues, where they delay the votes for all other payers and
+// payees. They therefore wait in the wallet, before they are signed.
 package window
 
 import (
@@ -16,11 +16,6 @@ import (
 )
 
 const (
-	// The window holds minSize payments, and as many more as were certified within the last targetDelay. It therefore
-	// grows for as long as a QC takes less than targetDelay, and shrinks when it takes longer. A single lane reaches
-	// its own limit first: see [FullLane].
-	minSize     = fastpay.MaxDepth + 1
-	targetDelay = 400 * time.Millisecond
 	// maxFlight is how long a payment without a response keeps its place.
 	maxFlight = 3 * time.Second
 	// checkInterval is the time between two checks of a full window. A check visits all its payments, so it is not repeated
@@ -40,7 +35,7 @@ type Window struct {
 
 	turn      chan struct{} // a mutex that a context can interrupt; guards the fields below
 	places    []*Place      // the oldest first
-	certified []time.Time   // when the recent QCs were found; ascending
+	limit     limit
 	lastQC    time.Time
 	abandoned time.Time // the start of the newest place that has timed out
 }
@@ -91,12 +86,8 @@ func (w *Window) Enter(ctx context.Context) (*Place, error) {
 	}
 }
 
-// full reports whether all places are taken. It drops the QCs that are too old to count.
-func (w *Window) full(now time.Time) bool {
-	old, _ := slices.BinarySearchFunc(w.certified, now.Add(-targetDelay), time.Time.Compare)
-	w.certified = w.certified[old:]
-	return len(w.places) >= minSize+len(w.certified)
-}
+// full reports whether all places are taken.
+func (w *Window) full(now time.Time) bool { return len(w.places) >= w.limit.size(now) }
 
 // release frees the places of the payments that no longer wait in the validators' queues.
 func (w *Window) release(now time.Time) {
@@ -104,7 +95,8 @@ func (w *Window) release(now time.Time) {
 		w.places = slices.DeleteFunc(w.places, func(p *Place) bool {
 			certified, ended := p.state(b)
 			if certified {
-				w.certified, w.lastQC = append(w.certified, now), now
+				w.limit.addQC(p.since, now)
+				w.lastQC = now
 			} else if !ended && now.Sub(p.since) >= maxFlight {
 				w.abandoned, ended = p.since, true
 			}

@@ -164,7 +164,7 @@ func TestWindowKeepsTheValidatorBusyAndItsQueueShort(t *testing.T) {
 				})
 			}
 			votes.Wait()
-			require.Less(t, longest, targetDelay+2*minSize*each)
+			require.Less(t, longest, roundTrip+roundTrip/4+queueDelay+2*minSize*each)
 			require.Less(t, free.Sub(start), payments*each+3*(roundTrip+checkInterval), "only the first round trips leave it idle")
 		})
 	}
@@ -187,7 +187,7 @@ func TestStuckPaymentsDoNotOpenTheWindow(t *testing.T) {
 		txs, _ := w.burst(minSize)
 		time.Sleep(maxFlight)
 		w.certify(txs[0])
-		require.Equal(t, minSize+1, w.room())
+		require.Equal(t, minSize, w.room())
 	})
 }
 
