@@ -59,6 +59,25 @@ func TestNeverMoreThanAsked(t *testing.T) {
 	}
 }
 
+// The payers reach the payee's limit long before the run would end, and even before its ramp-up would.
+func TestRunBetweenBlocksEndsAtThePayeesLimit(t *testing.T) {
+	for name, load := range map[string]Load{
+		"in flight": {InFlight: 4, For: time.Hour},
+		"at a rate": {Rate: 2_000, For: time.Hour},
+		"dependent": {InFlight: 1, Depth: 1, For: time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := DefaultConfig()
+			cfg.Validators, cfg.Clients, cfg.Accounts, cfg.Dir = 1, 2, 2, t.TempDir()
+			all, err := measure(t.Context(), cfg, load)
+			require.NoError(t, err)
+			require.GreaterOrEqual(t, all[0].Paid, maxUnsettled)
+			require.Zero(t, all[0].Unnotified+all[0].Lost+all[0].Refused)
+			require.Positive(t, all[0].perSecond())
+		})
+	}
+}
+
 func TestPayeesTakeTurns(t *testing.T) {
 	n, _ := instantNetwork(5)
 	n.payers[0].payees = 3

@@ -14,6 +14,8 @@ const (
 	leastFloor, mostFloor = 50 * time.Millisecond, 5 * time.Second
 	// maxQuietRun limits the run between two blocks, because payments that never settle would fill the memory and expire.
 	maxQuietRun = 20 * time.Second
+	// maxUnsettled is the size of the largest closure that a payee accepts between two blocks.
+	maxUnsettled = 256
 	// settleGrace is the time after a run that does not count against settlement, because the last payments must wait
 	// for the next block.
 	settleGrace = 2 * settleTime
@@ -84,6 +86,9 @@ func measure(ctx context.Context, cfg Config, loads ...Load) (all []*measured, e
 	}
 	err = withNetwork(ctx, cfg, func(n *Network) error {
 		for _, load := range loads {
+			if !cfg.Settle && n.payers[0].notified {
+				load.mostPerGroup = maxUnsettled
+			}
 			result, err := n.Run(ctx, load)
 			if err != nil {
 				return err

@@ -32,6 +32,8 @@ type Load struct {
 	// inTurn makes the payers take turns, so that InFlight applies to all of them together. A payee accepts only a limited
 	// number of one payer's payments between two blocks.
 	inTurn bool
+	// mostPerGroup ends the run as soon as one group of payers has made that many payments (see [run.pay]); 0 means no limit.
+	mostPerGroup int
 }
 
 // Validate returns an error if the load is invalid for a number of accounts.
@@ -70,7 +72,8 @@ func (l *Load) ramp() (least, most time.Duration) {
 }
 
 const (
-	// The ramp-up lasts at least 1/rampShare of a run, or maxRamp if that is shorter.
+	// The ramp-up lasts at least 1/rampShare of a run, or maxRamp if that is shorter. It ends early once a group has made
+	// that share of its payments.
 	rampShare = 5
 	maxRamp   = time.Second
 	// drainTime is the wait for payments after a run. A payment without a QC by then counts as lost.
@@ -97,6 +100,10 @@ type run struct {
 	made   atomic.Int64  // number of payments started
 	over   atomic.Bool   // no further payment starts
 
+	rounds  []atomic.Int64 // number of payments that each payer of a group has started, by group
+	spent   atomic.Bool    // a group has reached Load.mostPerGroup
+	endRamp func()         // ends the ramp-up early; may be called repeatedly
+
 	mu      sync.Mutex // guards the fields below
 	records []record
 	refused int
@@ -113,7 +120,10 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	}
 	n.resetListeners()
 	r := &run{load: load, payers: n.payers[:load.payers(len(n.payers))], begin: time.Now()}
-	least, most := load.ramp()
+	r.rounds = make([]atomic.Int64, len(r.payers)/(load.Depth+1))
+	ramped := make(chan struct{})
+	r.endRamp = sync.OnceFunc(func() { close(ramped) })
+	_, most := load.ramp()
 	var failed error
 	done := make(chan struct{}) // closed after the last payment, when failed is set
 	defer func() { <-done }()
@@ -121,15 +131,11 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	defer cancel()
 	go func() {
 		defer close(done)
+		defer r.endRamp()
 		failed = r.start(paying)
 	}()
-	for r.ramp = least; ; r.ramp = min(r.ramp+maxRamp/10, most) {
-		if err := n.await(ctx, r, r.ramp, done); err != nil {
-			return nil, err
-		}
-		if r.ramp == most || r.warmedUp() {
-			break
-		}
+	if err := n.rampUp(ctx, r, ramped); err != nil {
+		return nil, err
 	}
 	before, err := n.usage()
 	if err != nil {
@@ -167,7 +173,24 @@ func (n *Network) Run(ctx context.Context, load Load) (*Result, error) {
 	return out, nil
 }
 
-// await waits until a time of the run or until all payments are done, and reports the progress.
+// rampUp waits until the queues are filled or ended is closed, and sets r.ramp.
+func (n *Network) rampUp(ctx context.Context, r *run, ended chan struct{}) error {
+	least, most := r.load.ramp()
+	for r.ramp = least; ; r.ramp = min(r.ramp+maxRamp/10, most) {
+		if err := n.await(ctx, r, r.ramp, ended); err != nil {
+			return err
+		}
+		if elapsed := time.Since(r.begin); elapsed < r.ramp {
+			r.ramp = elapsed
+			return nil
+		}
+		if r.ramp == most || r.warmedUp() {
+			return nil
+		}
+	}
+}
+
+// await waits until a time of the run or until done is closed, and reports the progress.
 func (n *Network) await(ctx context.Context, r *run, until time.Duration, done chan struct{}) error {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
@@ -193,7 +216,7 @@ func (n *Network) await(ctx context.Context, r *run, until time.Duration, done c
 
 // start makes all payments, and returns when each is certified or abandoned.
 func (r *run) start(ctx context.Context) error {
-	groups := len(r.payers) / (r.load.Depth + 1)
+	groups := len(r.rounds)
 	var paying sync.WaitGroup
 	defer paying.Wait()
 	if r.load.Rate > 0 {
@@ -225,6 +248,9 @@ func (r *run) start(ctx context.Context) error {
 // pay makes one payment and its dependent payments. A group has a separate payer for each of them, so that dependency
 // chains do not grow from run to run.
 func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) {
+	if !r.startRound(group) {
+		return true
+	}
 	parents := client.Parents{Auto: true}
 	for i, p := range r.payers[group*(r.load.Depth+1):][:r.load.Depth+1] {
 		if made := r.made.Add(1); r.load.Most > 0 && made > int64(r.load.Most) {
@@ -260,6 +286,21 @@ func (r *run) pay(ctx context.Context, group int, intended time.Time) (ok bool) 
 	return true
 }
 
+// startRound reports whether [Load.mostPerGroup] allows another payment by each payer of a group.
+func (r *run) startRound(group int) bool {
+	most, round := int64(r.load.mostPerGroup/(r.load.Depth+1)), r.rounds[group].Add(1)
+	if most == 0 {
+		return true
+	}
+	if round >= most/rampShare {
+		r.endRamp()
+	}
+	if round >= most {
+		r.spent.Store(true)
+	}
+	return round <= most
+}
+
 // warmedUp reports whether as many payments have finished as were initially in flight.
 func (r *run) warmedUp() bool {
 	r.mu.Lock()
@@ -267,8 +308,10 @@ func (r *run) warmedUp() bool {
 	return len(r.records) >= r.load.InFlight*len(r.payers)
 }
 
-// full reports whether the limit on payments is reached.
-func (r *run) full() bool { return r.load.Most > 0 && r.made.Load() >= int64(r.load.Most) }
+// full reports whether a limit on payments is reached.
+func (r *run) full() bool {
+	return r.spent.Load() || r.load.Most > 0 && r.made.Load() >= int64(r.load.Most)
+}
 
 // record stores the outcome of a payment, or its refusal.
 func (r *run) record(rec record, refusal error) {
