@@ -9,8 +9,9 @@ import (
 const (
 	// minSize is the smallest limit. A single lane reaches its own limit first: see [FullLane].
 	minSize = fastpay.MaxDepth + 1
-	// queueDelay is the time that the target delay allows for the validators' queues and batching.
-	queueDelay = 10 * time.Millisecond
+	// queueDelay is the time that the target delay allows for the validators' queues. It exceeds their batching delay,
+	// because smaller batches cost throughput.
+	queueDelay = 40 * time.Millisecond
 	// maxDelay bounds the target delay. Peers request a vote again if it has not arrived after a second. If the vote was
 	// only waiting in a queue, those requests make the queue longer.
 	maxDelay = 400 * time.Millisecond
