@@ -58,7 +58,7 @@ func TestQueueStaysShortUnderSustainedLoad(t *testing.T) {
 				m.run(12*period, roundTrip)
 				busy, wait := m.run(3*period, roundTrip)
 				require.Greater(t, busy, 0.97)
-				require.Less(t, wait, roundTrip/4+2*(queueDelay+time.Duration(wallets)*minSize*serviceTime))
+				require.Less(t, wait, roundTrip/4+2*(40*time.Millisecond+time.Duration(wallets)*minSize*serviceTime))
 			})
 		}
 	}
@@ -77,5 +77,7 @@ func TestTargetDelayIsBounded(t *testing.T) {
 	m := newQueueModel(1)
 	m.run(period, roundTrip)
 	busy, _ := m.run(period, roundTrip)
-	require.Less(t, busy/serviceTime.Seconds(), minSize/(roundTrip-maxDelay).Seconds())
+	perSecond := busy / serviceTime.Seconds()
+	require.Less(t, perSecond, minSize/(roundTrip-400*time.Millisecond).Seconds())
+	require.Greater(t, perSecond, 140.0)
 }
