@@ -35,6 +35,18 @@ type includedTx struct {
 
 func (b *block) number() uint64 { return b.header.Number.Uint64() }
 
+// weight returns the number of transactions that the block counts as; see [Config.RetainTransactions].
+func (b *block) weight() (n int) {
+	for _, tx := range b.txs {
+		size := len(tx.raw)
+		for _, l := range tx.receipt.Logs {
+			size += len(l.Topics)*common.HashLength + len(l.Data)
+		}
+		n += max(1, size>>10)
+	}
+	return n
+}
+
 // newHeader returns the header of the block after parent, or of block 0 if parent is nil. The caller must set its time,
 // number, parent hash and roots.
 func newHeader(cfg Config, parent *types.Header) *types.Header {

@@ -50,6 +50,7 @@ type Chain struct {
 	blocks []*block // oldest first, without gaps, never empty
 	byHash map[common.Hash]*block
 	byTx   map[common.Hash]txLocation // included transactions
+	weight int                        // of blocks
 	pool   pool
 
 	// subBlocks holds the lanes of Config.Validators. The slice never changes.
@@ -333,7 +334,7 @@ func (c *Chain) includes(hash common.Hash) bool {
 func (c *Chain) append(b *block, done map[common.Hash]bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.blocks = append(c.blocks, b)
+	c.blocks, c.weight = append(c.blocks, b), c.weight+b.weight()
 	b.cache.reset(true)
 	if n := len(c.blocks) - 1 - cachedBlocks; n >= 0 {
 		c.blocks[n].cache.reset(false)
@@ -355,8 +356,9 @@ func (c *Chain) append(b *block, done map[common.Hash]bool) {
 func (c *Chain) pruneBlocks() {
 	keep := int(c.cfg.FinalityLag) + 1
 	n := 0
-	for len(c.blocks)-n > keep && (len(c.blocks)-n > c.cfg.RetainBlocks || len(c.byTx) > c.cfg.RetainTransactions) {
+	for len(c.blocks)-n > keep && (len(c.blocks)-n > c.cfg.RetainBlocks || c.weight > c.cfg.RetainTransactions) {
 		old := c.blocks[n]
+		c.weight -= old.weight()
 		delete(c.byHash, old.hash)
 		for _, tx := range old.txs {
 			delete(c.byTx, tx.hash)

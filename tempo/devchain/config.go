@@ -58,7 +58,8 @@ type Config struct {
 	Now func() time.Time
 
 	// RetainBlocks and RetainTransactions bound memory use. While the chain holds more blocks or transactions than
-	// this, it prunes the oldest blocks with their state, receipts and logs.
+	// this, it prunes the oldest blocks with their state, receipts and logs. A large transaction, such as a vault's
+	// batch, counts once for each full KiB of its encoding and logs.
 	RetainBlocks       int
 	RetainTransactions int
 

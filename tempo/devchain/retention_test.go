@@ -4,6 +4,7 @@ package devchain_test
 
 import (
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
 // Old blocks and their state are pruned, and requests for them fail with that reason. Retained blocks still work.
@@ -67,6 +69,28 @@ func TestRetainTransactions(t *testing.T) {
 	}
 	if _, err := c.client.HeaderByNumber(t.Context(), big.NewInt(3)); err == nil {
 		t.Error("a block too many is retained")
+	}
+}
+
+// One transaction can make many payments, and takes memory for each.
+func TestLargeTransactionsShortenTheHistory(t *testing.T) {
+	for _, tc := range []struct{ payments, retained int }{{1, 6}, {32, 3}} {
+		c := start(t, func(cfg *devchain.Config) { cfg.RetainTransactions, cfg.FinalityLag = 24, 0 })
+		for nonce := range uint64(6) {
+			tx := draft(nonce, slices.Repeat([]tx76.Call{pay(c.bob, uint256.NewInt(1))}, tc.payments)...)
+			tx.Gas = 10_000_000
+			c.send(c.sign(tx, c.alice))
+			c.mine()
+		}
+		retained := 0
+		for number := range int64(6) {
+			if _, err := c.client.HeaderByNumber(t.Context(), big.NewInt(number+1)); err == nil {
+				retained++
+			}
+		}
+		if retained != tc.retained {
+			t.Errorf("%d blocks with %d payments each are retained, want %d", retained, tc.payments, tc.retained)
+		}
 	}
 }
 
