@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/sync/errgroup"
@@ -27,7 +29,7 @@ const (
 func (n *Network) Check(ctx context.Context) (certificates int, err error) {
 	accounts := make(map[common.Address]*tempo.Account, len(n.payers))
 	for _, p := range n.payers {
-		account, _, err := n.net.Clients()[0].Account(ctx, p.address)
+		account, _, err := n.net.Peer(p.peer).Account(ctx, p.address) // another peer would search the logs for its last payment
 		if err != nil {
 			return 0, fmt.Errorf("check: %w", err)
 		}
@@ -162,30 +164,26 @@ func replay(certified []*fastpay.QC, accounts map[common.Address]*tempo.Account)
 	return pending, nil
 }
 
-// settle waits until every certified payment is in a block, and returns the time at which it saw that.
+// settle waits until every certified payment is in a block, and returns the time at which it last had to wait. Reading thousands
+// of accounts takes seconds, which must not count as the chain's. It therefore starts with the payers that paid last.
 func (n *Network) settle(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, settlePatience)
 	defer cancel()
-	ticker := time.NewTicker(settlePoll)
-	defer ticker.Stop()
-	node := n.net.Clients()[0]
-	for i := 0; ; {
-		for ; i < len(n.payers); i++ {
-			nonce, err := node.Nonce(ctx, n.payers[i].address)
+	node, settled := n.net.Clients()[0], time.Now()
+	newestFirst := func(a, b *payer) int { return cmp.Compare(b.lastQC.Load(), a.lastQC.Load()) }
+	for _, p := range slices.SortedFunc(slices.Values(n.payers), newestFirst) {
+		for ; ; settled = time.Now() {
+			nonce, err := node.Nonce(ctx, p.address)
 			if err != nil && !errors.Is(err, tempo.ErrUnavailable) {
 				return time.Time{}, fmt.Errorf("waiting for the chain: %w", err)
 			}
-			if err != nil || nonce < n.payers[i].certified.Load() {
+			if err == nil && nonce >= p.certified.Load() {
 				break
 			}
-		}
-		if i == len(n.payers) {
-			return time.Now(), nil
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return time.Time{}, fmt.Errorf("waiting for payments of %s to settle: %w", n.payers[i].address, ctx.Err())
+			if err := wake.Sleep(ctx, settlePoll); err != nil {
+				return time.Time{}, fmt.Errorf("waiting for payments of %s to settle: %w", p.address, err)
+			}
 		}
 	}
+	return settled, nil
 }

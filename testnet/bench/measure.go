@@ -122,9 +122,11 @@ func withNetwork(ctx context.Context, cfg Config, do func(*Network) error) (err 
 	return do(n)
 }
 
-// perSecond returns the completed payments per second. If settlement took longer than the run, that time counts too.
+// perSecond returns the completed payments per second. If settlement took longer than the run, it returns no more than the
+// rate over that longer time, in which the payments that were still in flight were settled too.
 func (m *measured) perSecond() float64 {
-	return float64(m.Completed) / (m.For + max(m.Late-settleGrace, 0)).Seconds()
+	untilSettled := m.For + max(m.Late-settleGrace, 0)
+	return min(float64(m.Completed)/m.For.Seconds(), float64(m.Completed+m.drained)/untilSettled.Seconds())
 }
 
 // work describes the signatures that each payment required.

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -21,6 +22,7 @@ type payer struct {
 
 	turns               atomic.Uint64 // calls of nextPayee
 	certified, received atomic.Uint64 // numbers of certified payments from and to it
+	lastQC              atomic.Int64  // of its own payments, in Unix nanoseconds
 }
 
 // nextPayee returns the following accounts in turn. It starts with the second, because the first payment went to the first.
@@ -39,6 +41,7 @@ func (p *payer) pay(ctx context.Context, payee *payer, parents client.Parents) (
 }
 
 func (p *payer) countCertified(payee *payer) {
+	p.lastQC.Store(time.Now().UnixNano())
 	p.certified.Add(1)
 	payee.received.Add(1)
 }

@@ -41,6 +41,8 @@ type Result struct {
 	certified []fastpay.ID
 	// Late is the time from the end of the run until the last payment was in a block, if payments settle.
 	Late time.Duration
+	// drained is the number of payments that were certified after the end of the run.
+	drained int
 }
 
 // curveStep is the interval of one point of a curve.
@@ -74,6 +76,8 @@ func (r *run) result(end time.Duration, used Usage, notifiedAt map[fastpay.ID]ti
 			if rec.certified >= r.ramp {
 				out.Certified++
 			}
+		} else {
+			out.drained++
 		}
 		at, arrived := notifiedAt[rec.id]
 		if completed := max(rec.certified, at); rec.notified && !arrived {

@@ -27,6 +27,7 @@ func TestResult(t *testing.T) {
 	require.InDelta(t, 1.5, out.PerSecond(), 1e-9)
 	require.Equal(t, 1, out.Completed, "payment 2 is never delivered, and payment 3 too late")
 	require.Equal(t, 1, out.Unnotified)
+	require.Equal(t, 1, out.drained)
 	require.Equal(t, 3, out.Begun)
 	require.Equal(t, 1, out.Lost)
 	require.Equal(t, 2, out.Refused)
@@ -36,6 +37,22 @@ func TestResult(t *testing.T) {
 	require.Equal(t, Latencies{0, s}, out.After, "a notification before the payer's QC counts as 0")
 	require.Len(t, out.Curve, 30)
 	require.Equal(t, 1, out.Curve[20])
+}
+
+func TestLateSettlementLowersTheRate(t *testing.T) {
+	for name, tc := range map[string]struct {
+		late    time.Duration
+		drained int
+		want    float64
+	}{
+		"the next blocks":         {settleGrace, 50, 100},
+		"a backlog":               {settleGrace + 10*time.Second, 0, 50},
+		"many payments in flight": {settleGrace + 10*time.Second, 1000, 100},
+		"both":                    {settleGrace + 20*time.Second, 500, 50},
+	} {
+		m := measured{Result: &Result{For: 10 * time.Second, Completed: 1000, Late: tc.late, drained: tc.drained}}
+		require.InDelta(t, tc.want, m.perSecond(), 1e-9, name)
+	}
 }
 
 func TestUnmeasurableConfigurationsAreRefused(t *testing.T) {
