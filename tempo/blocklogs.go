@@ -47,8 +47,8 @@ type Scope int
 const (
 	// Everybody reports all uses of the followed nonce keys and all transfers of the followed tokens.
 	Everybody Scope = iota
-	// Readers reports all uses of the followed nonce keys, but only the transfers from and to accounts that were
-	// recently read with [Chain.Account].
+	// Readers reports all uses of the followed nonce keys, and the transfers from and to accounts that were recently read
+	// with [Chain.Account]. It may report more; see [Update.Followed].
 	Readers
 )
 
@@ -74,7 +74,7 @@ type logQuery struct {
 
 // readBlocks returns the blocks with the given headers, including their outcomes. In the same requests it reads the
 // balance changes of the blocks that become final, which may be new blocks or blocks of the window up to the fork
-// point. Transactions outside the payment network add nothing to the logs that are read.
+// point.
 func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, final uint64, now time.Time) ([]block, error) {
 	known := f.followedAccounts()
 	senders := f.narrowing.choose(len(headers), known)
@@ -82,7 +82,7 @@ func (f *Follower) readBlocks(ctx context.Context, headers []rpcHeader, fork, fi
 	var queries []logQuery
 	for i := range blocks {
 		b := &blocks[i]
-		*b = block{Header: headers[i].Header, seen: now, bloom: headers[i].bloom, senders: senders}
+		*b = block{Header: headers[i].Header, seen: now, bloom: headers[i].bloom, gasUsed: headers[i].gasUsed, senders: senders}
 		queries = append(queries, f.queriesForNewBlock(b)...)
 	}
 	kept := f.window.blocks[f.window.final+1 : fork-f.window.blocks[0].Number+1]

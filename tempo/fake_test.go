@@ -38,12 +38,14 @@ type payment struct {
 	from, to common.Address
 	amount   uint64
 	reverts  bool
-	foreign  bool // outside the lane, so it uses no 2D nonce
+	foreign  bool   // outside the lane, so it uses no 2D nonce
+	extraGas uint64 // beyond that of a transfer
 }
 
 // fakeBlock is a block of the fake chain with the state after it.
 type fakeBlock struct {
 	Header
+	gasUsed  uint64
 	logs     []types.Log
 	receipts map[common.Hash]wireReceipt
 	txs      map[common.Hash]wireTransaction
@@ -133,6 +135,7 @@ func (n *fakeNode) execute(b *fakeBlock, index int, p payment) {
 	hash := crypto.Keccak256Hash(b.Hash[:], binary.AppendUvarint(nil, uint64(index)))
 	nonce := b.nonces[p.from]
 	b.nonces[p.from]++
+	b.gasUsed += 60_000 + p.extraGas
 	amount := *uint256.NewInt(p.amount)
 	memo := crypto.Keccak256Hash(hash[:])
 	fee := Transfer{Token: AlphaUSD, From: account(0xff), To: FeeManager, Amount: *uint256.NewInt(7)}
@@ -292,6 +295,7 @@ type (
 		Hash         *common.Hash    `json:"hash"`
 		ParentHash   *common.Hash    `json:"parentHash"`
 		Timestamp    *hexutil.Uint64 `json:"timestamp"`
+		GasUsed      hexutil.Uint64  `json:"gasUsed"`
 		LogsBloom    types.Bloom     `json:"logsBloom"`
 		Transactions []common.Hash   `json:"transactions,omitempty"`
 	}
@@ -310,7 +314,7 @@ func wireOf(b *fakeBlock) *wireHeader {
 	}
 	header := &wireHeader{
 		Number: (*hexutil.Uint64)(&b.Number), Hash: &b.Hash,
-		ParentHash: &b.Parent, Timestamp: (*hexutil.Uint64)(&b.Time),
+		ParentHash: &b.Parent, Timestamp: (*hexutil.Uint64)(&b.Time), GasUsed: hexutil.Uint64(b.gasUsed),
 		Transactions: slices.SortedFunc(maps.Keys(b.receipts), common.Hash.Cmp),
 	}
 	for _, log := range b.logs {

@@ -40,7 +40,8 @@ type rpcHeader struct {
 	large    bool // the result listed more than maxListedBytes of transactions
 
 	// bloom is the block's log filter, or nil if the node omitted it.
-	bloom *types.Bloom
+	bloom   *types.Bloom
+	gasUsed uint64
 }
 
 // read implements [resultReader].
@@ -63,6 +64,8 @@ func (h *rpcHeader) read(d *jx.Decoder) error {
 		case "timestamp":
 			has |= 8
 			return wire.Quantity(d, &h.Time)
+		case "gasUsed":
+			return wire.Quantity(d, &h.gasUsed)
 		case "logsBloom":
 			h.bloom = new(types.Bloom)
 			return wire.Hex(d, h.bloom[:])

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -106,6 +107,93 @@ func TestUpdatesKeepALaneCorrectAfterOneRead(t *testing.T) {
 	}
 }
 
+// fill adds accounts that neither pay nor receive.
+func (k *recentAccounts) fill(count int) {
+	for i := range count {
+		k.add(common.Address{1, byte(i), byte(i >> 8)})
+	}
+}
+
+func TestScopeOfABlock(t *testing.T) {
+	transfer := payment{from: account(1), to: account(2), amount: 3, foreign: true}
+	busy := payment{from: account(3), to: account(4), foreign: true, extraGas: 30_000_000}
+	payments := slices.Repeat([]payment{{from: account(5), to: account(6)}}, 600)
+	for name, tc := range map[string]struct {
+		recent int
+		others []payment
+		narrow bool
+		all    bool
+	}{
+		"room for more accounts":          {recent: maxRecentAccounts - 1},
+		"full list":                       {recent: maxRecentAccounts, all: true},
+		"full list, many payments":        {recent: maxRecentAccounts, others: payments, all: true},
+		"full list, much other traffic":   {recent: maxRecentAccounts, others: []payment{busy}},
+		"full list, both":                 {recent: maxRecentAccounts, others: append(payments, busy, busy)},
+		"full list, outcomes are omitted": {recent: maxRecentAccounts, narrow: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newFakeNode(t)
+			n.extend(append([]payment{transfer}, tc.others...)...)
+			n.finalize(1)
+			c := n.inProcess(t, Options{})
+			c.recent.fill(tc.recent)
+			f, err := NewFollower(c, FollowerConfig{Tokens: []common.Address{token}, Scope: Readers, Start: 1})
+			require.NoError(t, err)
+			if tc.narrow {
+				f.Narrow(Narrowing{Senders: func(int) ([]common.Address, bool) { return nil, true }})
+				f.narrowing.budget = maxRecentAccounts
+			}
+			u, err := f.poll(t.Context(), rpcHeader{})
+			require.NoError(t, err)
+			if !tc.all {
+				require.Len(t, u.Followed.List(), tc.recent)
+				require.Empty(t, u.Balances)
+				return
+			}
+			require.Nil(t, u.Followed)
+			require.Contains(t, u.Balances, tx76.BalanceChange{Account: account(1), Token: token, Out: *uint256.NewInt(3)})
+			require.Contains(t, u.Balances, tx76.BalanceChange{Account: account(2), Token: token, In: *uint256.NewInt(3)})
+		})
+	}
+}
+
+// Other accounts keep displacing two lanes from the recent ones. The lanes stay correct, and must be read again only after
+// blocks with much other traffic.
+func TestUpdatesKeepAnEvictedLaneCorrect(t *testing.T) {
+	for seed := range suite.Seeds(2) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 7))
+			n := newFakeNode(t)
+			c := n.inProcess(t, Options{})
+			f, err := NewFollower(c, FollowerConfig{Tokens: []common.Address{token}, Scope: Readers})
+			require.NoError(t, err)
+			r := &reader{t: t, n: n, chain: c, wanted: []common.Address{account(1), account(2)}, lanes: make(map[common.Address]*Account)}
+			poll := func() {
+				c.recent.fill(maxRecentAccounts)
+				u, err := f.poll(t.Context(), rpcHeader{})
+				require.NoError(t, err)
+				if u != nil {
+					require.NoError(t, r.apply(*u))
+				}
+			}
+			poll()
+			for busyBlocks := range 3 {
+				for range 20 {
+					n.mutate(random)
+					poll()
+				}
+				require.Equal(t, (1+busyBlocks)*len(r.wanted), r.reads)
+				n.extend(payment{from: account(1), to: account(2), amount: 1, foreign: true, extraGas: maxOtherGas})
+				n.finalize(n.head().Number)
+				for f.window.finalized().Header != n.head() {
+					poll()
+				}
+			}
+			require.Greater(t, r.checked, r.reads)
+		})
+	}
+}
+
 // The logs that are read for a sender's outcome also supply its debits, including those outside its lane.
 func TestSendersTransfersAreRequestedOnce(t *testing.T) {
 	n := newFakeNode(t)
@@ -137,9 +225,7 @@ func TestKnownAccountsAreBounded(t *testing.T) {
 	require.False(t, first.Has(account(1)))
 	k.add(account(1))
 	require.Same(t, k.snapshot(), k.snapshot())
-	for i := range maxRecentAccounts {
-		k.add(common.Address{1, byte(i), byte(i >> 8)})
-	}
+	k.fill(maxRecentAccounts)
 	require.Len(t, k.snapshot().List(), maxRecentAccounts)
 	require.False(t, k.snapshot().Has(account(1)))
 	require.True(t, k.snapshot().Has(common.Address{1}))

@@ -120,7 +120,7 @@ func (s tokenSource) newBlockQueries(f *Follower, b *block) []logQuery {
 }
 
 func (tokenSource) finalBlockQueries(f *Follower, b *block, accounts *tx76.Accounts) []logQuery {
-	b.accounts, b.changes = accounts, accountChanges{} // discard the results of a failed poll
+	b.accounts, b.changes = b.scope(accounts), accountChanges{} // discard the results of a failed poll
 	filter := logFilter{Address: f.cfg.Tokens, Topics: [][]common.Hash{{TopicTransfer}}}
 	switch {
 	case len(f.cfg.Tokens) == 0:

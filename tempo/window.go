@@ -25,6 +25,7 @@ type block struct {
 	accounts *tx76.Accounts   // the accounts whose balances changes covers
 	policies policyUpdates    // changes to the policies of followed tokens and of payees
 	bloom    *types.Bloom     // nil if the node omitted it
+	gasUsed  uint64
 }
 
 // window is the most recent part of the chain that a Follower has reported: some final blocks and all blocks after

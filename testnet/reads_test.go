@@ -382,6 +382,34 @@ func (c *countedNet) give(name string, units uint64) {
 	c.mine()
 }
 
+// Validators keep the state of more accounts than they can list in a query for logs, and notice transfers to them.
+func TestReadsWithManyAccounts(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		c := startCounted(t, ctx)
+		defer c.close(t)
+		c.mine()
+		c.settleRound()
+		for _, p := range c.validators() {
+			for i := range 4096 {
+				_, _, err := p.Account(ctx, common.Address{1, byte(i), byte(i >> 8)})
+				require.NoError(t, err)
+			}
+		}
+		c.mine()
+		payer, payee := c.Clients()[0], c.Clients()[1]
+		before, _, err := payer.Account(ctx, payer.Client.Address())
+		require.NoError(t, err)
+		c.give(payer.Name, 7)
+
+		c.forget()
+		id, err := payer.Client.Pay(ctx, client.Order{To: payee.Client.Address(), Asset: testnet.Asset, Amount: *uint256.NewInt(before.Balance.Uint64() + 7)})
+		require.NoError(t, err)
+		requireStage(t, ctx, payee, id, fastpay.StageCertified)
+		c.validatorReads("a payment of the whole balance", map[string]int{})
+	})
+}
+
 // This test counts every request to the peers' nodes. Certifying any number of payments needs none, once the lane is
 // known at the pinned block and the token's policy is known for the pair of accounts. No block makes a peer read an
 // account again.

@@ -3,6 +3,7 @@ package peer
 import (
 	"fmt"
 
+	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/replica"
@@ -27,7 +28,7 @@ type outcomes struct {
 var _ tempo.OutcomeStore = (*outcomes)(nil)
 
 // maxCachedNonces is the number of active lanes up to which storing an outcome requires no read.
-const maxCachedNonces = 4_096
+const maxCachedNonces = fastpay.MaxSnapshot
 
 func newOutcomes(store *replica.Store) *outcomes {
 	return &outcomes{store: store, nonces: lru.NewBasicLRU[tx76.Lane, uint64](maxCachedNonces)}
