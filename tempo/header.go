@@ -3,6 +3,7 @@ package tempo
 import (
 	"context"
 	"fmt"
+	"math"
 	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -40,13 +41,14 @@ type rpcHeader struct {
 	large    bool // the result listed more than maxListedBytes of transactions
 
 	// bloom is the block's log filter, or nil if the node omitted it.
-	bloom   *types.Bloom
+	bloom *types.Bloom
+	// gasUsed is the maximum value if the node omitted it, so that the block does not count as small.
 	gasUsed uint64
 }
 
 // read implements [resultReader].
 func (h *rpcHeader) read(d *jx.Decoder) error {
-	if *h = (rpcHeader{found: d.Next() != jx.Null}); !h.found {
+	if *h = (rpcHeader{found: d.Next() != jx.Null, gasUsed: math.MaxUint64}); !h.found {
 		return d.Null()
 	}
 	has := 0

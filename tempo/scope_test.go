@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/go-faster/jx"
 	"github.com/holiman/uint256"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -155,6 +156,15 @@ func TestScopeOfABlock(t *testing.T) {
 			require.Contains(t, u.Balances, tx76.BalanceChange{Account: account(2), Token: token, In: *uint256.NewInt(3)})
 		})
 	}
+}
+
+func TestBlockOfUnknownSizeIsReadByTheList(t *testing.T) {
+	var h rpcHeader
+	require.NoError(t, h.read(jx.DecodeStr(`{"number":"0x1"}`)))
+	recent := newChain(nil, Options{}).recent
+	recent.fill(maxRecentAccounts)
+	b := block{gasUsed: h.gasUsed}
+	require.NotNil(t, b.scope(recent.snapshot()))
 }
 
 // Other accounts keep displacing two lanes from the recent ones. The lanes stay correct, and must be read again only after
