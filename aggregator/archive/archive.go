@@ -23,7 +23,7 @@ var logger = log.Logger("allegro/archive")
 const (
 	// maxCommit is the maximum number of payments in one synced commit, about 1 MB.
 	maxCommit = 512
-	// maxCached is the number of parsed payments that are cached, about a minute's worth on a busy network.
+	// maxCached is the number of parsed payments that are cached. A change to any other payment requires a read.
 	maxCached = 8_192
 	// maxRecent is the number of payments whose latest change [Archive.Since] can return.
 	maxRecent = 16_384

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -32,4 +33,9 @@ func (r *Replica) UnwrittenEvictions() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.history.deferred) - r.history.taken
+}
+
+// CompactFully moves all data to the lowest level, which holds most of an old store.
+func (s *Store) CompactFully(ctx context.Context) error {
+	return s.db.Compact(ctx, []byte{0}, []byte{0xff}, false)
 }

@@ -474,20 +474,19 @@ func (s *Store) Put(values map[string][]byte, sync bool) error {
 }
 
 // Get returns the value of a key, or nil if there is none.
-func (s *Store) Get(key []byte) ([]byte, error) {
-	if err := s.enter(); err != nil {
+func (s *Store) Get(key []byte) (value []byte, err error) {
+	// Pebble's own Get ignores the filters of the lowest level, which holds most of an old store. It would read and
+	// decompress a block for each missing key, such as the id of a new payment.
+	err = s.iterate(&pebble.IterOptions{UseL6Filters: true}, func(it *pebble.Iterator) error {
+		if it.SeekPrefixGE(key) { // the prefix is the whole key
+			value = append([]byte{}, it.Value()...)
+		}
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
-	defer s.calls.Done()
-	value, closer, err := s.db.Get(key)
-	if errors.Is(err, pebble.ErrNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("reading store: %w", wrapCorruption(err))
-	}
-	defer closer.Close()
-	return append([]byte{}, value...), nil
+	return value, nil
 }
 
 // Each calls visit for every key with the prefix, in order. The slices are valid only during the call.
@@ -499,30 +498,37 @@ func (s *Store) Each(prefix []byte, visit func(key, value []byte) error) error {
 
 // Range calls visit for the keys in [lower, upper) until it returns false. The order is descending if backwards is set.
 // The slices are valid only during the call.
-func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (more bool, err error)) (err error) {
+func (s *Store) Range(lower, upper []byte, backwards bool, visit func(key, value []byte) (more bool, err error)) error {
+	return s.iterate(&pebble.IterOptions{LowerBound: lower, UpperBound: upper}, func(it *pebble.Iterator) error {
+		first, next := it.First, it.Next
+		if backwards {
+			first, next = it.Last, it.Prev
+		}
+		for ok := first(); ok; ok = next() {
+			if more, err := visit(it.Key(), it.Value()); err != nil || !more {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// iterate calls read with a new iterator. It returns the error of read, or else the iterator's.
+func (s *Store) iterate(options *pebble.IterOptions, read func(*pebble.Iterator) error) (err error) {
 	if err := s.enter(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	it, err := s.db.NewIter(options)
 	if err != nil {
 		return fmt.Errorf("reading store: %w", wrapCorruption(err))
 	}
 	defer func() {
-		if cerr := it.Close(); err == nil && cerr != nil { // this error ended the loop
+		if cerr := it.Close(); err == nil && cerr != nil { // this error ended the reading
 			err = fmt.Errorf("reading store: %w", wrapCorruption(cerr))
 		}
 	}()
-	first, next := it.First, it.Next
-	if backwards {
-		first, next = it.Last, it.Prev
-	}
-	for ok := first(); ok; ok = next() {
-		if more, err := visit(it.Key(), it.Value()); err != nil || !more {
-			return err
-		}
-	}
-	return nil
+	return read(it)
 }
 
 // fatalLogger handles Pebble's fatal errors. The process must stay responsive, so it fails the store and ends only the
