@@ -106,7 +106,7 @@ func validator() Dashboard {
 				},
 				{
 					Title: "Settlement backlog", Kind: TimeSeries, Unit: Seconds, Width: 6,
-					Description: "Estimated time that the chain needs to settle the pending vault payments. Always 0 without a vault. See the health condition backlog.",
+					Description: "Estimated time that the chain needs to settle the pending payments. See the health condition backlog.",
 					Queries:     []Query{grouped("sum", series("allegro_settle_backlog_seconds"), "instance")},
 				},
 				{

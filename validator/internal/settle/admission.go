@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/holiman/uint256"
 )
@@ -60,7 +59,7 @@ type reservation struct {
 }
 
 func newAdmission(s *Settler) (a *admission, err error) {
-	a = &admission{s: s, backlog: backlog{blockTime: s.cfg.BlockTime, rate: vaultlist.BlockGas}, reservations: make(map[fastpay.ID]*reservation)}
+	a = &admission{s: s, backlog: newBacklog(s.kind.capacity, s.cfg.BlockTime), reservations: make(map[fastpay.ID]*reservation)}
 	a.payers, err = newPayers(s.cfg.PerPayer)
 	return a, err
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/parallel"
-	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/holiman/uint256"
@@ -22,7 +21,13 @@ const (
 	maxProbe = 8
 	// maxGatherTime is the longest pause after a submission. The pause is also at most a tenth of the block time.
 	maxGatherTime = 100 * time.Millisecond
+	// transferGas is the approximate gas of a payment between known accounts.
+	transferGas = 50_000
 )
+
+// paymentLane is the capacity of Tempo's payment lane. A slow node passes on whole groups at long intervals, so the rate
+// is averaged over many blocks.
+var paymentLane = capacity{blockGas: 420_000_000, minWindow: 2, maxWindow: 128}
 
 // direct is the strategy for payment lanes: each payment is its own transaction, whose gas the sponsor pays.
 type direct struct {
@@ -46,12 +51,15 @@ func (d *direct) follow(b *fastpay.Board) {
 	}
 }
 
-func (d *direct) hasTurn(u *unsettled, seat Seat) bool { return d.hasRotatingTurn(u, seat) }
+// hasTurn keeps the turn for a queued payment, which would otherwise move from the end of one queue to the end of the next.
+func (d *direct) hasTurn(u *unsettled, seat Seat) bool {
+	return u.queue != nil || d.hasRotatingTurn(u, seat)
+}
 
 func (d *direct) turnsSince(m mark) uint64 { return d.elapsedTurns(m) }
 
 func (d *direct) inFlight(u *unsettled) (until time.Time, ok bool) {
-	if u.sent.time.IsZero() || d.turnsSince(u.sent) > 0 {
+	if !u.wasSent() || d.turnsSince(u.sent) > 0 {
 		return time.Time{}, false
 	}
 	return u.sent.time.Add(d.turnLength()), true
@@ -59,8 +67,7 @@ func (d *direct) inFlight(u *unsettled) (until time.Time, ok bool) {
 
 func (d *direct) gatherTime() time.Duration { return min(d.cfg.BlockTime/10, maxGatherTime) }
 
-// expectedGas returns 0. These transactions use Tempo's payment lane, which is 14 times as large as the general one.
-func (d *direct) expectedGas(*fastpay.Tx) uint64 { return 0 }
+func (d *direct) expectedGas(*fastpay.Tx) uint64 { return transferGas }
 
 // creditDelay allows a turn for each level, because a payment waits for the receipts of its credits.
 func (d *direct) creditDelay() time.Duration {
@@ -70,10 +77,11 @@ func (d *direct) creditDelay() time.Duration {
 	return 2 * d.cfg.BlockTime
 }
 
-func (d *direct) watch(*health.Registry) {}
-
+// submit returns after a block time even if payments remain, so that the settler keeps following the Board. The other
+// validators are then presumably behind too, so the turns of later payments are extended. Taking those over would only
+// send them twice.
 func (d *direct) submit(ctx context.Context) (accepted bool) {
-	for ctx.Err() == nil && !d.paused() {
+	for start := d.cfg.Now(); ctx.Err() == nil && !d.paused(); {
 		limit := maxGroup
 		if d.probing {
 			limit = maxProbe
@@ -82,7 +90,15 @@ func (d *direct) submit(ctx context.Context) (accepted bool) {
 		if len(payments) == 0 {
 			break
 		}
+		unsent := slices.DeleteFunc(slices.Clone(payments), (*unsettled).wasSent)
 		accepted = d.submitGroup(ctx, payments, d.gather(payments)) || accepted
+		if d.cfg.Now().Sub(start) >= d.cfg.BlockTime {
+			// Each payment counts once. One that is retried forever would otherwise extend the turns forever.
+			if i := slices.IndexFunc(unsent, (*unsettled).wasSent); i >= 0 {
+				d.extendTurns(unsent[i].order)
+			}
+			break
+		}
 	}
 	return accepted
 }

@@ -171,6 +171,7 @@ type fakeNode struct {
 	balanceReads int    // successful ones
 	refuse       int    // number of next transactions to refuse
 	reason       error  // of those refusals
+	onSend       func() // if not nil, is called for each request
 	accepted     []*tx76.Transaction
 }
 
@@ -189,6 +190,9 @@ func (n *fakeNode) Send(ctx context.Context, raw []byte) (common.Hash, error) {
 }
 
 func (n *fakeNode) SendAll(_ context.Context, raws [][]byte) ([]common.Hash, []error) {
+	if n.onSend != nil {
+		n.onSend()
+	}
 	errs := make([]error, len(raws))
 	for i, raw := range raws {
 		if n.refuse > 0 {

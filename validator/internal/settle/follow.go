@@ -39,7 +39,9 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 		current = s.admission.status().load
 	})
 	s.closeAll(ended)
-	s.load = current
+	if s.kind.sharesLimit {
+		s.load = current
+	}
 	slices.SortStableFunc(certified, func(a, b newPayment) int { return cmp.Compare(a.tx.Seq(), b.tx.Seq()) })
 	fresh = slices.Grow(fresh, len(certified))
 	for _, p := range certified {
@@ -96,7 +98,7 @@ func (s *Settler) closeAll(ended []endedPayment) {
 func (s *Settler) noteProgress(oldest uint64) {
 	s.lastBlock = s.mark()
 	if s.load.gas > vaultlist.DefaultMaxGas {
-		s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{oldest, s.lastBlock})
+		s.extendTurns(oldest)
 	}
 }
 

@@ -15,7 +15,7 @@ func (s *Settler) Watch(r *health.Registry) {
 	r.Register("price", s.judgePrice)
 	r.Register("budget", s.judgeBudget)
 	r.Register("income", s.judgeIncome)
-	s.strategy.watch(r)
+	r.Register("backlog", s.strategy.judgeBacklog)
 }
 
 // CannotPay reports whether the sponsor or the hourly budget is exhausted. A validator without budget must also lose its
@@ -104,16 +104,23 @@ func (s *Settler) judgePrice(health.Severity) health.Finding {
 	return health.Bad(health.Degraded, s.kind.outbidRemedy, s.kind.outbidText, n)
 }
 
-// judgeBacklog reports the vault's backlog and the tip. It fails once a payment with the shortest lifetime would be refused.
-func (l *vaultBatcher) judgeBacklog(health.Severity) health.Finding {
-	load, raise := l.admission.status().load, l.raise.Load()
-	text := fmt.Sprintf("the chain needs about %s for the unsettled payments, and batches offer a tip of %d gwei",
-		load.wait.Round(time.Second), tempo.UsualTip<<raise/1_000_000_000)
-	switch {
-	case !load.admits(time.Duration(l.cfg.Rules.MinSettle())*time.Second, l.cfg.urgency()):
-		return health.Bad(health.Degraded, "payments arrive faster than blocks include them: payments that would expire are refused until the backlog shrinks", "%s", text)
-	case raise >= highRaise:
-		return health.Bad(health.Degraded, "other transactions fill the blocks: check that the sponsor can afford the tip", "%s", text)
+// judgeBacklog reports the backlog. It fails once a payment with the shortest lifetime would be refused.
+func (s *Settler) judgeBacklog(health.Severity) health.Finding {
+	const text = "the chain needs about %s for the unsettled payments"
+	load := s.admission.status().load
+	if !load.admits(time.Duration(s.cfg.Rules.MinSettle())*time.Second, s.cfg.urgency()) {
+		return health.Bad(health.Degraded, "payments arrive faster than blocks include them: payments that would expire are refused until the backlog shrinks",
+			text, load.wait.Round(time.Second))
 	}
-	return health.Good("%s", text)
+	return health.Good(text, load.wait.Round(time.Second))
+}
+
+// judgeBacklog also reports the tip, and fails if that is high.
+func (l *vaultBatcher) judgeBacklog(was health.Severity) health.Finding {
+	finding, raise := l.Settler.judgeBacklog(was), l.raise.Load()
+	finding.Text += fmt.Sprintf(", and batches offer a tip of %d gwei", tempo.UsualTip<<raise/1_000_000_000)
+	if finding.Severity == health.OK && raise >= highRaise {
+		return health.Bad(health.Degraded, "other transactions fill the blocks: check that the sponsor can afford the tip", "%s", finding.Text)
+	}
+	return finding
 }

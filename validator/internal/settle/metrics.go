@@ -37,7 +37,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		budget: gauge("allegro_settle_budget_remaining_units",
 			"Fee token units that further votes may reserve: the rest of the hourly budget, or of the sponsor's balance if that is less."),
 		backlog: gauge("allegro_settle_backlog_seconds",
-			"Estimated time that the chain needs for the vault payments that are voted for or certified but not yet in a block."),
+			"Estimated time that the chain needs for the payments that are voted for or certified but not yet in a block."),
 		tip: gauge("allegro_settle_tip_attodollars",
 			"Tip per gas of this validator's last settlement batch."),
 	}

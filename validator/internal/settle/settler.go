@@ -39,7 +39,7 @@ type Settler struct {
 	cursor   uint64        // the version of the Board that has been applied
 	head     fastpay.Block // the newest block at that version
 	headSeen time.Time
-	load     load
+	load     load // zero without [kind.sharesLimit]
 
 	open           map[fastpay.ID]*unsettled
 	count          uint64                    // number of payments that were ever open
@@ -53,7 +53,7 @@ type Settler struct {
 	// conserving is set while the sponsor's balance is low and has halved. The validator then skips each payment's
 	// first turn. With an empty sponsor it could not vote, so one busy lane could stop a small committee.
 	conserving bool
-	progress   []progress // of the newest blocks
+	progress   []progress // the newest last
 	lastBlock  mark       // the last block that executed a payment
 }
 
@@ -79,6 +79,8 @@ type unsettled struct {
 	backoff  time.Duration
 	failure  *attempt // the failed attempt that caused the wait until retry
 }
+
+func (u *unsettled) wasSent() bool { return !u.sent.time.IsZero() }
 
 // New returns a Settler with the budget usage that the store holds. Nothing runs until [Settler.Run].
 func New(cfg Config) (s *Settler, err error) {

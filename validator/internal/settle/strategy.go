@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/holiman/uint256"
 )
@@ -28,8 +29,8 @@ type strategy interface {
 	expectedGas(tx *fastpay.Tx) uint64
 	// creditDelay returns how long each level of pending credits may delay a payment. Any goroutine may call it.
 	creditDelay() time.Duration
-	// watch registers the strategy's own health conditions.
-	watch(r *health.Registry)
+	// judgeBacklog is the health condition "backlog". Any goroutine may call it.
+	judgeBacklog(was health.Severity) health.Finding
 }
 
 // kind holds the properties of one kind of lane.
@@ -37,6 +38,10 @@ type kind struct {
 	newStrategy func(*Settler) (strategy, error)
 	// worstCost returns the highest cost of settling a payment at the usual tip, in units of the fee token.
 	worstCost func(rules *fastpay.Rules, c *fastpay.Committee, e fastpay.Envelope, signatureSize int) *uint256.Int
+	capacity  capacity
+	// sharesLimit means that all validators wait for the same block space, so the backlog affects their turns. Otherwise
+	// each one's node is a limit of its own, and a slow validator must not keep its turns.
+	sharesLimit bool
 	// outbidText and outbidRemedy are the health finding for payments that the node refuses for their price.
 	outbidText, outbidRemedy string
 }
@@ -45,6 +50,7 @@ func kindOf(lanes fastpay.LaneKind) kind {
 	k := kind{
 		newStrategy:  func(s *Settler) (strategy, error) { return newDirect(s), nil },
 		worstCost:    transactionCost,
+		capacity:     paymentLane,
 		outbidText:   "the chain's node has refused %d certified payments for their price",
 		outbidRemedy: "they are submitted again every second; if the problem lasts, have the operators choose a committee with a higher tip (allegro committee propose --tip)",
 	}
@@ -55,6 +61,8 @@ func kindOf(lanes fastpay.LaneKind) kind {
 		k = kind{
 			newStrategy:  newVaultBatcher,
 			worstCost:    batchCost,
+			capacity:     capacity{blockGas: vaultlist.BlockGas, minWindow: 8, maxWindow: 8},
+			sharesLimit:  true,
 			outbidText:   "the chain's node has refused the settlement batches of %d certified payments for their price",
 			outbidRemedy: "the tip rises with each turn: check that the sponsor can afford it",
 		}

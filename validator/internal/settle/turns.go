@@ -13,7 +13,7 @@ const (
 	poolMargin = 4 * time.Second
 	// rosterLife is how long the list of available validators is cached.
 	rosterLife = 100 * time.Millisecond
-	// maxProgress is the number of blocks whose progress is remembered.
+	// maxProgress is the number of entries in [Settler.progress].
 	maxProgress = 4
 )
 
@@ -23,9 +23,20 @@ type mark struct {
 	height uint64
 }
 
-// progress records that a block executed payments while a backlog was waiting.
+// before reports whether m is earlier than other in both measures.
+func (m mark) before(other mark) bool { return m.time.Before(other.time) && m.height < other.height }
+
+// latest returns the later value of each measure.
+func (m mark) latest(other mark) mark {
+	if m.time.Before(other.time) {
+		m.time = other.time
+	}
+	return mark{m.time, max(m.height, other.height)}
+}
+
+// progress records that payments were executed or submitted while a backlog was waiting.
 type progress struct {
-	oldest uint64 // the lowest [unsettled.order] among them
+	oldest uint64 // the [unsettled.order] of the first of them
 	at     mark
 }
 
@@ -60,12 +71,17 @@ func (s *Settler) slack(u *unsettled) time.Duration {
 	return s.timeLeft(u) - s.cfg.urgency() - s.load.wait
 }
 
-// advanceTurn brings a payment's turn up to date. While blocks execute older payments, the validator whose turn it is
-// presumably waits for space, so it keeps the turn.
+// extendTurns extends the current turn of the payments that were certified after the one with the given order.
+func (s *Settler) extendTurns(oldest uint64) {
+	s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{oldest, s.mark()})
+}
+
+// advanceTurn brings a payment's turn up to date. While older payments of a backlog make progress, the validator whose
+// turn it is presumably has not reached this one, so it keeps the turn.
 func (s *Settler) advanceTurn(u *unsettled) {
 	for _, p := range s.progress {
-		if p.oldest < u.order && p.at.height >= u.turn.height {
-			u.turn = s.after(p.at, 1)
+		if p.oldest < u.order && !p.at.before(u.turn) {
+			u.turn = u.turn.latest(s.after(p.at, 1))
 		}
 	}
 	turns := s.strategy.turnsSince(u.turn)

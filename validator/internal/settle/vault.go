@@ -10,7 +10,6 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
-	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/tempo/vault"
@@ -63,7 +62,7 @@ func (l *vaultBatcher) turnsSince(m mark) uint64 {
 
 // inFlight reports whether a payment is in a pending batch. Only the outcome of the batch ends that.
 func (l *vaultBatcher) inFlight(u *unsettled) (until time.Time, ok bool) {
-	return time.Time{}, !u.sent.time.IsZero()
+	return time.Time{}, u.wasSent()
 }
 
 // gatherTime has no upper limit, because each payment costs less in a larger batch.
@@ -81,8 +80,6 @@ func (l *vaultBatcher) expectedGas(tx *fastpay.Tx) uint64 {
 	}
 	return vaultlist.ExpectedGas(tx, !named)
 }
-
-func (l *vaultBatcher) watch(r *health.Registry) { r.Register("backlog", l.judgeBacklog) }
 
 // draft is a batch that is being built.
 type draft struct {

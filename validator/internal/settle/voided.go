@@ -132,7 +132,7 @@ func (d *direct) credits(asset, account common.Address) *uint256.Int {
 		return sum
 	}
 	for _, u := range d.open {
-		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset && !u.sent.time.IsZero() {
+		if u.tx.Recipient() == account && u.tx.Lane().Asset == asset && u.wasSent() {
 			e := u.tx.Envelope()
 			sum.Add(sum, &e.Amount)
 		}

@@ -1,0 +1,85 @@
+package settle
+
+import (
+	"testing"
+	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
+	"github.com/stretchr/testify/require"
+)
+
+// waitingPayments returns the backlog of a number of payments in ordinary accounts, with a block each second.
+func waitingPayments(count int64) *backlog {
+	b := newBacklog(paymentLane, time.Second)
+	b.observe(1, 0, 0)
+	b.gas = count * transferGas
+	return &b
+}
+
+// execute applies a block that executes payments, which new ones replace. It returns the estimated wait in seconds.
+func (b *backlog) execute(payments uint64) float64 {
+	b.observe(b.height+1, b.gas, payments*transferGas)
+	return b.load().wait.Seconds()
+}
+
+func TestEmptyBlocksAfterABurstCauseNoRefusal(t *testing.T) {
+	b := waitingPayments(50_000)
+	for range 4 {
+		b.execute(0)
+		require.True(t, b.load().admits(10*time.Minute, 5*time.Minute))
+	}
+}
+
+// The nodes pass on 1,000 payments every 20 blocks, so the true wait is 400 s. Admission allows for an error of a half.
+func TestRareLargeBlocksDoNotHideABacklog(t *testing.T) {
+	b := waitingPayments(20_000)
+	for block := 1; block <= 1_000; block++ {
+		var payments uint64
+		if block%20 == 0 {
+			payments = 1_000
+		}
+		if wait := b.execute(payments); block >= 60 {
+			require.Greater(t, wait, 200.0, "block %d", block)
+		}
+	}
+}
+
+func TestEstimateFollowsTheNodes(t *testing.T) {
+	b := waitingPayments(20_000)
+	run := func(blocks int, payments uint64) (wait float64) {
+		for range blocks {
+			wait = b.execute(payments)
+		}
+		return wait
+	}
+	require.InEpsilon(t, 200, run(20, 100), 0.1)
+	require.InEpsilon(t, 4, run(10_000, 5_000), 0.1)
+	require.InEpsilon(t, 200, run(1_000, 100), 0.1, "a long history is forgotten")
+
+	b.gas = smallBacklog
+	run(1, 100)
+	b.gas = 20_000 * transferGas
+	require.Less(t, b.load().wait, 5*time.Second, "the next burst starts with a new estimate")
+}
+
+// A slow or dishonest validator could otherwise keep its turns by submitting one old payment for each block.
+func TestExecutedPaymentsExtendNoTurnInOrdinaryAccounts(t *testing.T) {
+	s := newSettling(t)
+	var txs []*fastpay.Tx
+	for payer := range smallBacklog/transferGas + 2 {
+		txs = append(txs, s.tx(payer, 0, ""))
+	}
+	for _, tx := range txs {
+		s.certify(tx)
+		s.follow()
+	}
+	s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(2), Finalized: at(1), Outcomes: []tx76.Outcome{outcomeOf(s.committee, txs[0], 2)}}, s.now)
+	s.follow()
+	require.True(t, s.admission.status().load.congested())
+
+	s.now = s.now.Add(s.turnLength())
+	last := s.open[txs[len(txs)-1].ID()]
+	s.advanceTurn(last)
+	require.EqualValues(t, 1, last.turns)
+}

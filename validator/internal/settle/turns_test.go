@@ -1,0 +1,82 @@
+package settle
+
+import (
+	"testing"
+
+	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/stretchr/testify/require"
+)
+
+// newSlowSettling returns a fixture whose node takes a block time for each request. It shares the turns with a second
+// validator, and has the first turn of each payment.
+func newSlowSettling(t *testing.T) *fixture {
+	s := newSettling(t)
+	s.node.onSend = func() { s.now = s.now.Add(s.cfg.BlockTime) }
+	s.cfg.Members = func(common.Hash) []p2p.MemberInfo {
+		return []p2p.MemberInfo{{Index: 0, Self: true}, {Index: 1, Subscribed: true}}
+	}
+	return s
+}
+
+func TestQueuedPaymentKeepsItsTurn(t *testing.T) {
+	s := newSlowSettling(t)
+	for payer := range maxGroup + 1 {
+		s.certify(s.tx(payer, 0, ""))
+	}
+	s.settle(t.Context(), s.follow())
+	require.Len(t, s.node.took(), maxGroup, "the settler reads the Board before the next group")
+	last := s.tx(maxGroup, 0, "")
+	require.Equal(t, fastpay.StageCertified, s.stage(last))
+
+	s.pass(2 * s.turnLength())
+	require.EqualValues(t, 1, s.open[last.ID()].turns, "it is the other validator's turn")
+	require.Equal(t, fastpay.StageQueuedOnchain, s.stage(last))
+}
+
+func TestOnlyFirstSubmissionsExtendTurns(t *testing.T) {
+	s := newSlowSettling(t)
+	older, later := s.tx(0, 0, ""), s.tx(1, 0, "")
+	s.certify(older, later)
+	turns := func() []uint64 {
+		s.advanceTurn(s.open[older.ID()])
+		s.advanceTurn(s.open[later.ID()])
+		return []uint64{s.open[older.ID()].turns, s.open[later.ID()].turns}
+	}
+	s.settle(t.Context(), s.follow())
+	require.Len(t, s.node.took(), 2)
+	s.pass(s.cfg.BlockTime)
+	require.Equal(t, []uint64{1, 0}, turns())
+
+	s.pass(s.turnLength())
+	require.Len(t, s.node.took(), 2, "the node may have lost them")
+	s.now = s.now.Add(s.turnLength())
+	require.Equal(t, []uint64{3, 2}, turns())
+}
+
+func TestOldExtensionDoesNotShortenATurn(t *testing.T) {
+	s := newSlowSettling(t)
+	s.certify(s.tx(0, 0, ""))
+	s.settle(t.Context(), s.follow())
+	s.now = s.now.Add(2 * s.turnLength()) // without a block
+
+	later := s.tx(1, 0, "")
+	s.certify(later)
+	s.settle(t.Context(), s.follow())
+	require.Equal(t, fastpay.StageQueuedOnchain, s.stage(later))
+}
+
+func TestStuckPaymentExtendsNoTurn(t *testing.T) {
+	s := newSlowSettling(t)
+	stuck, later := s.lane(0, 2)[1], s.tx(1, 0, "") // the predecessor of stuck is unknown
+	s.certify(stuck)
+	fresh := s.follow()
+	s.certify(later)
+	s.settle(t.Context(), append(fresh, s.follow()...))
+	require.Len(t, s.node.took(), 1)
+
+	s.pass(s.cfg.BlockTime)
+	s.advanceTurn(s.open[later.ID()])
+	require.EqualValues(t, 1, s.open[later.ID()].turns)
+}
