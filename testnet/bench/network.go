@@ -144,16 +144,29 @@ func (n *Network) config() testnet.Config {
 	}
 	kind := n.cfg.kind()
 	cfg.Lane, cfg.BlockTime = kind.lane, min(cfg.BlockTime, kind.maxBlockTime)
-	cfg.EditFile = func(f *netfile.File) { f.Limits.SponsoredPerPayerPerHour = 1 << 30 }
-	if n.cfg.Tell {
-		cfg.EditClient = func(name string, c *client.Config) {
-			if n.listeners[name] == nil { // a restarted peer keeps its listener
-				n.listeners[name] = new(listener)
-			}
-			c.Policy, c.Deliverer = acceptance.Policy{{At: fastpay.StageCertified}}, n.listeners[name]
-		}
-	}
+	cfg.EditFile = n.raiseLimits
+	cfg.EditClient = n.configureClient
 	return cfg
+}
+
+func (n *Network) raiseLimits(f *netfile.File) {
+	f.Limits.SponsoredPerPayerPerHour = 1 << 30
+	if !n.cfg.Settle {
+		// With the long block time, validators would refuse the payments of a fast machine because of their backlog.
+		f.Limits.DefaultLifeSeconds = f.Limits.MaxLifeSeconds * 2 / 3
+	}
+}
+
+func (n *Network) configureClient(name string, c *client.Config) {
+	// The settled rate is the validators'. A wallet that took over would also pay fees, which [Network.Check] does not expect.
+	c.SelfSettlement.MaxFeePerHour.Clear()
+	if !n.cfg.Tell {
+		return
+	}
+	if n.listeners[name] == nil { // a restarted peer keeps its listener
+		n.listeners[name] = new(listener)
+	}
+	c.Policy, c.Deliverer = acceptance.Policy{{At: fastpay.StageCertified}}, n.listeners[name]
 }
 
 // makeBlocks mines a block each second until stopBlocks is called.
