@@ -51,7 +51,7 @@ func (l *vaultBatcher) window() uint64 {
 // hasRoom reports whether another batch may be sent. Under congestion each validator's share of the window is its share
 // of the open payments.
 func (l *vaultBatcher) hasRoom() bool {
-	gas, own := uint64(0), l.urgent.Len()+l.normal.Len()
+	gas, own := uint64(0), l.queue.Len()
 	for _, b := range l.pending {
 		gas, own = gas+b.expected, own+len(b.payments)
 	}
@@ -153,19 +153,16 @@ func (l *vaultBatcher) extendWait() {
 // requeueExpired ends the expired batches, and the later ones that may depend on them. The others stay pending, because the chain
 // would charge for both them and their replacements.
 func (l *vaultBatcher) requeueExpired() {
-	var ended, waiting []*batch
+	var waiting []*batch
 	accounts := make(map[fastpay.Lane]bool)
 	for _, b := range l.pending {
 		if b.expires <= l.head.Time || slices.ContainsFunc(b.payments, func(u *unsettled) bool { return accounts[u.tx.Lane()] }) {
 			b.addAccounts(accounts)
-			ended = append(ended, b)
+			l.requeue(b)
+			l.missed = b.gas // other parties may have taken most of the blocks
 		} else {
 			waiting = append(waiting, b)
 		}
-	}
-	for _, b := range slices.Backward(ended) {
-		l.requeue(b)
-		l.missed = b.gas // other parties may have taken most of the blocks
 	}
 	l.pending = waiting
 }
@@ -177,19 +174,17 @@ func (l *vaultBatcher) halve(gas uint64) {
 
 // abandon stops waiting for the pending batches from an index on.
 func (l *vaultBatcher) abandon(from int) {
-	for _, b := range slices.Backward(l.pending[from:]) {
+	for _, b := range l.pending[from:] {
 		l.requeue(b)
 	}
 	l.pending = l.pending[:from]
 }
 
-// requeue returns the open payments of a batch to the front of the queue.
+// requeue returns the open payments of a batch to the queue.
 func (l *vaultBatcher) requeue(b *batch) {
-	for _, u := range slices.Backward(b.payments) {
+	for _, u := range b.payments {
 		if u.sent = (mark{}); l.isOpen(u) {
-			if l.schedule(u); u.queue != nil {
-				u.queue.MoveToFront(u.element)
-			}
+			l.schedule(u)
 		}
 	}
 }

@@ -54,9 +54,10 @@ func TestExpiredBatchEndsOnlyItsDependents(t *testing.T) {
 		env.Recipient = s.tx(payee, 0, "").Sender()
 		tx, err := s.cfg.Rules.SignTx(env, s.key("payer", payer))
 		require.NoError(t, err)
-		u := &unsettled{tx: tx, deadline: 5_000, turn: l.mark(), sent: l.mark()}
+		u := l.add(newPayment{tx, 5_000})
+		u.sent = l.mark()
 		b := &batch{gas: vaultlist.DefaultMaxGas, expires: expires, since: l.mark(), payments: []*unsettled{u}}
-		l.open[tx.ID()], l.pending = u, append(l.pending, b)
+		l.pending = append(l.pending, b)
 		return b
 	}
 	expired := send(100, 1, 2)

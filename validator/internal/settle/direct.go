@@ -51,10 +51,7 @@ func (d *direct) follow(b *fastpay.Board) {
 	}
 }
 
-// hasTurn keeps the turn for a queued payment, which would otherwise move from the end of one queue to the end of the next.
-func (d *direct) hasTurn(u *unsettled, seat Seat) bool {
-	return u.queue != nil || d.hasRotatingTurn(u, seat)
-}
+func (d *direct) hasTurn(u *unsettled, seat Seat) bool { return d.hasRotatingTurn(u, seat) }
 
 func (d *direct) turnsSince(m mark) uint64 { return d.elapsedTurns(m) }
 

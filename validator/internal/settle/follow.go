@@ -73,7 +73,7 @@ func (s *Settler) takeChanges(b *fastpay.Board) (certified []newPayment, ended [
 	return certified, ended
 }
 
-// closeAll removes payments from Settler.open and from the queues.
+// closeAll removes payments from Settler.open and from the queue.
 func (s *Settler) closeAll(ended []endedPayment) {
 	oldest := uint64(math.MaxUint64)
 	for _, p := range ended {
@@ -115,7 +115,7 @@ func (s *Settler) track(b *fastpay.Board, tx *fastpay.Tx) *unsettled {
 func (s *Settler) add(p newPayment) *unsettled {
 	s.count++
 	c, _ := s.cfg.Rules.Committee(p.tx.CommitteeID()) // the Board holds no payments of unknown committees
-	u := &unsettled{tx: p.tx, order: s.count, home: p.tx.Home(c), deadline: p.deadline, turn: s.mark()}
+	u := &unsettled{tx: p.tx, order: s.count, rank: s.count, home: p.tx.Home(c), deadline: p.deadline, turn: s.mark()}
 	s.open[p.tx.ID()] = u
 	s.setTimer(u, u.turn.time)
 	return u

@@ -1,11 +1,12 @@
 package settle
 
 import (
-	"container/list"
+	"cmp"
 	"iter"
 	"math"
 	"time"
 
+	"github.com/RaduBerinde/btreemap"
 	"github.com/allegro-p2p/allegro/fastpay"
 )
 
@@ -77,45 +78,76 @@ func (s *Settler) isInFlightID(id fastpay.ID) bool {
 	return u != nil && s.isInFlight(u)
 }
 
-func (s *Settler) enqueue(u *unsettled, urgent bool) {
-	queue := &s.normal
-	if urgent {
-		queue = &s.urgent
+// place is a payment's position in the queue. Urgent payments come first, and then those with the lowest rank, so a
+// payment that is taken over does not wait behind the whole backlog again.
+type place struct {
+	urgent bool
+	rank   uint64
+}
+
+func (p place) compare(other place) int {
+	switch {
+	case p.urgent == other.urgent:
+		return cmp.Compare(p.rank, other.rank)
+	case p.urgent:
+		return -1
 	}
-	if u.queue != queue {
+	return +1
+}
+
+func newQueue() *btreemap.BTreeMap[place, *unsettled] {
+	const degree = 16
+	return btreemap.New[place, *unsettled](degree, place.compare)
+}
+
+func (s *Settler) enqueue(u *unsettled, urgent bool) {
+	if at := (place{urgent, u.rank}); u.place != at {
 		s.dequeue(u)
-		u.queue, u.element = queue, queue.PushBack(u)
+		u.place = at
+		s.queue.ReplaceOrInsert(at, u)
 	}
 }
 
 func (s *Settler) dequeue(u *unsettled) {
-	if u.queue != nil {
-		u.queue.Remove(u.element)
-		u.queue, u.element = nil, nil
+	if u.place != (place{}) {
+		s.queue.Delete(u.place)
+		u.place = place{}
 	}
 }
 
-// ready yields the queued payments that are still to be submitted, the urgent ones first, and dequeues the others. The
-// caller may dequeue the payment that it was given.
+// demote ranks a payment behind all open ones, so that repeated attempts at it cannot starve them.
+func (s *Settler) demote(u *unsettled) {
+	s.count++
+	u.rank = s.count
+}
+
+// ready yields the queued payments that are still to be submitted, in order, and dequeues the others. The caller may
+// change the queue.
 func (s *Settler) ready() iter.Seq[*unsettled] {
 	return func(yield func(*unsettled) bool) {
-		for _, queue := range []*list.List{&s.urgent, &s.normal} {
-			for e := queue.Front(); e != nil; {
-				u := e.Value.(*unsettled)
-				if e = e.Next(); !s.sendable(u) {
-					s.dequeue(u)
-				} else if !yield(u) {
-					return
-				}
+		for at, u, ok := s.queue.Min(); ok; at, u, ok = s.behind(at) {
+			if !s.sendable(u) {
+				s.dequeue(u)
+			} else if !yield(u) {
+				return
 			}
 		}
 	}
 }
 
-// take dequeues up to limit payments that are ready.
+// behind returns the first queued payment after a place.
+func (s *Settler) behind(p place) (at place, u *unsettled, ok bool) {
+	for at, u := range s.queue.Ascend(btreemap.GT(p), btreemap.Max[place]()) {
+		return at, u, true
+	}
+	return place{}, nil, false
+}
+
+// take dequeues and demotes up to limit payments that are ready.
 func (s *Settler) take(limit int) (payments []*unsettled) {
 	for u := range s.ready() {
 		s.dequeue(u)
+		s.demote(u)
 		if payments = append(payments, u); len(payments) == limit {
 			break
 		}
@@ -163,9 +195,10 @@ func (s *Settler) closure(b *fastpay.Board, u *unsettled, taken func(fastpay.ID)
 	return nil
 }
 
-// backOff postpones a payment that cannot be settled, for twice as long as the last time. failure is the failed
-// attempt, or nil if the closure is incomplete.
+// backOff demotes a payment that cannot be settled, and postpones it for twice as long as the last time. failure is the
+// failed attempt, or nil if the closure is incomplete.
 func (s *Settler) backOff(u *unsettled, failure *attempt) {
+	s.demote(u)
 	u.backoff = min(max(2*u.backoff, settleInterval), maxBackoff)
 	wait := u.backoff
 	if left := s.timeLeft(u); left > 0 {

@@ -2,12 +2,12 @@ package settle
 
 import (
 	"cmp"
-	"container/list"
 	"context"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/RaduBerinde/btreemap"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
@@ -41,12 +41,12 @@ type Settler struct {
 	headSeen time.Time
 	load     load // zero without [kind.sharesLimit]
 
-	open           map[fastpay.ID]*unsettled
-	count          uint64                    // number of payments that were ever open
-	timers         map[int64][]*unsettled    // timers, by second
-	awaited        map[fastpay.ID]fastpay.ID // see [Settler.awaitRead]
-	urgent, normal list.List                 // of *unsettled
-	resumeAt       time.Time                 // nothing is submitted before this time
+	open     map[fastpay.ID]*unsettled
+	count    uint64                                // the last order or rank that was assigned
+	timers   map[int64][]*unsettled                // timers, by second
+	awaited  map[fastpay.ID]fastpay.ID             // see [Settler.awaitRead]
+	queue    *btreemap.BTreeMap[place, *unsettled] // the payments that this validator should submit
+	resumeAt time.Time                             // nothing is submitted before this time
 
 	roster     map[common.Hash][]int // signer indexes of the available validators, by committee
 	rosterRead time.Time
@@ -64,11 +64,11 @@ type unsettled struct {
 	home     int    // the signer index of its lane's home validator
 	deadline uint64 // see [fastpay.Board.Deadline]
 
-	turns   uint64 // the number of turns that have ended
-	turn    mark   // the start of the current turn
-	timer   int64  // its key in Settler.timers
-	queue   *list.List
-	element *list.Element
+	turns uint64 // the number of turns that have ended
+	turn  mark   // the start of the current turn
+	timer int64  // its key in Settler.timers
+	rank  uint64 // its order, until [Settler.demote] is called
+	place place  // its key in Settler.queue; zero if it is not queued
 
 	tried    bool // this validator has made an attempt
 	sent     mark // when the node accepted it; zero if it has not
@@ -87,7 +87,7 @@ func New(cfg Config) (s *Settler, err error) {
 	s = &Settler{
 		cfg: cfg, kind: kindOf(cfg.Rules.LaneKind()), metrics: newMetrics(cfg.Registerer),
 		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]*unsettled), awaited: make(map[fastpay.ID]fastpay.ID),
-		loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int),
+		loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int), queue: newQueue(),
 	}
 	s.sponsor = &sponsor{cfg: &s.cfg, metrics: s.metrics, address: crypto.PubkeyToAddress(cfg.Sponsor.PublicKey)}
 	if s.submissions, err = newSubmissions(); err != nil {

@@ -20,19 +20,15 @@ func newSlowSettling(t *testing.T) *fixture {
 	return s
 }
 
-func TestQueuedPaymentKeepsItsTurn(t *testing.T) {
+func TestSlowNodeDoesNotKeepTheSettlerFromTheBoard(t *testing.T) {
 	s := newSlowSettling(t)
 	for payer := range maxGroup + 1 {
 		s.certify(s.tx(payer, 0, ""))
 	}
 	s.settle(t.Context(), s.follow())
-	require.Len(t, s.node.took(), maxGroup, "the settler reads the Board before the next group")
-	last := s.tx(maxGroup, 0, "")
-	require.Equal(t, fastpay.StageCertified, s.stage(last))
-
-	s.pass(2 * s.turnLength())
-	require.EqualValues(t, 1, s.open[last.ID()].turns, "it is the other validator's turn")
-	require.Equal(t, fastpay.StageQueuedOnchain, s.stage(last))
+	require.Len(t, s.node.took(), maxGroup)
+	s.settle(t.Context(), s.follow())
+	require.Len(t, s.node.took(), 1)
 }
 
 func TestOnlyFirstSubmissionsExtendTurns(t *testing.T) {
