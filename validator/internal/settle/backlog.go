@@ -67,8 +67,9 @@ func (b *backlog) load() load {
 // congested reports whether the backlog is large.
 func (l load) congested() bool { return l.gas > smallBacklog }
 
-// admits reports whether a payment with the given remaining lifetime would settle well before it becomes urgent, that is,
-// even if the backlog took twice as long as expected.
+// admits reports whether a payment with the given remaining lifetime would settle well before it becomes urgent. In a
+// vault that happens one wait earlier (see [Settler.slack]), so a steady backlog requires two waits. The third allows
+// for an error of the estimate: urgent payments are sent by every validator, which lengthens the backlog.
 func (l load) admits(life, urgency time.Duration) bool {
-	return !l.congested() || 2*l.wait <= life-urgency
+	return !l.congested() || 3*l.wait <= life-urgency
 }

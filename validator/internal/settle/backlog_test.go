@@ -31,7 +31,21 @@ func TestEmptyBlocksAfterABurstCauseNoRefusal(t *testing.T) {
 	}
 }
 
-// The nodes pass on 1,000 payments every 20 blocks, so the true wait is 400 s. Admission allows for an error of a half.
+// The backlog is as long as admission allows, and the chain is a quarter slower than estimated.
+func TestLongestBacklogMakesNoPaymentUrgent(t *testing.T) {
+	const life = 10 * time.Minute
+	s := newSettling(t)
+	s.load.gas = smallBacklog + 1
+	for s.load.admits(life, s.cfg.urgency()) {
+		s.load.wait += time.Second
+	}
+	require.Greater(t, s.load.wait, time.Minute)
+	s.headSeen = s.now
+	s.now = s.now.Add(s.load.wait * 5 / 4)
+	require.Positive(t, s.slack(&unsettled{deadline: uint64(life.Seconds())}))
+}
+
+// The nodes pass on 1,000 payments every 20 blocks, so the true wait is 400 s. The estimate stays above half of that.
 func TestRareLargeBlocksDoNotHideABacklog(t *testing.T) {
 	b := waitingPayments(20_000)
 	for block := 1; block <= 1_000; block++ {
