@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -184,8 +185,11 @@ func (n *Network) openVault(ctx context.Context, finalityLag uint64) error {
 			if done {
 				break
 			}
-			if err != nil || left == 0 {
-				return fmt.Errorf("opening the vault: some transactions were not executed: %w", err)
+			if err != nil {
+				return fmt.Errorf("opening the vault: %w", err)
+			}
+			if left == 0 {
+				return errors.New("opening the vault: some transactions were not executed")
 			}
 		}
 	}
