@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
 	"github.com/ethereum/go-ethereum/common"
@@ -32,35 +34,36 @@ func (n throttledNode) SendAll(ctx context.Context, raws [][]byte) ([]common.Has
 	return n.Chain.SendAll(ctx, raws)
 }
 
-// throttledLab is a network whose validators have throttled nodes, and whose payers take turns.
-type throttledLab struct {
+// backlogLab is a network whose payers take turns, and pay faster than their payments settle.
+type backlogLab struct {
 	*settlementLab
 	payers []*ecdsa.PrivateKey
 	latest []*fastpay.Tx // of each payer
 }
 
-// inThrottledLab runs a test with a block each second. The node of the validator named closed, if any, refuses all transactions.
-func inThrottledLab(t *testing.T, validators, payers int, closed string, run func(*throttledLab)) {
+// inBacklogLab runs a test with a block each second. In ordinary accounts the nodes are throttled, and in a vault each payee is
+// new. The node of the validator named closed, if any, refuses all transactions.
+func inBacklogLab(t *testing.T, lane netfile.Lane, validators, payers int, closed string, run func(*backlogLab)) {
 	t.Helper()
 	var keys []*ecdsa.PrivateKey
-	inSettlementLab(t, netfile.PaymentLane, func(cfg *testnet.Config) {
+	inSettlementLab(t, lane, func(cfg *testnet.Config) {
 		cfg.Validators, cfg.MoreAccounts, cfg.BlockTime = validators, payers, time.Second
 		keys = cfg.MoreKeys("alice")
 		editValidators(cfg, func(name string, c *validator.Config) {
 			if chain := c.Chain.(*tempo.Chain); name == closed {
 				c.Chain = closedNode{chain, new(atomic.Bool)}
-			} else {
+			} else if lane == netfile.PaymentLane {
 				c.Chain = throttledNode{chain}
 			}
 		})
 	}, func(l *settlementLab) {
-		l.regular = true
-		run(&throttledLab{l, keys, make([]*fastpay.Tx, len(keys))})
+		l.regular = lane == netfile.PaymentLane
+		run(&backlogLab{l, keys, make([]*fastpay.Tx, len(keys))})
 	})
 }
 
 // nextOf is like next for one of the payers.
-func (l *throttledLab) nextOf(payer int, life uint64) *fastpay.Tx {
+func (l *backlogLab) nextOf(payer int, life uint64) *fastpay.Tx {
 	key := l.payers[payer]
 	l.alice.key, l.alice.address, l.last = key, crypto.PubkeyToAddress(key.PublicKey), l.latest[payer]
 	l.latest[payer] = l.next(life)
@@ -68,7 +71,7 @@ func (l *throttledLab) nextOf(payer int, life uint64) *fastpay.Tx {
 }
 
 // submit sends payments to all validators.
-func (l *throttledLab) submit(txs []*fastpay.Tx) {
+func (l *backlogLab) submit(txs []*fastpay.Tx) {
 	for some := range slices.Chunk(txs, 50) {
 		var payments []fastpay.Payment
 		for _, tx := range some {
@@ -81,7 +84,7 @@ func (l *throttledLab) submit(txs []*fastpay.Tx) {
 	}
 }
 
-func (l *throttledLab) hasQC(tx *fastpay.Tx) (proved bool) {
+func (l *backlogLab) hasQC(tx *fastpay.Tx) (proved bool) {
 	l.dave.Replica.Read(func(b *fastpay.Board) { proved = b.Proved(tx.ID()) })
 	return proved
 }
@@ -90,7 +93,7 @@ func (l *throttledLab) hasQC(tx *fastpay.Tx) (proved bool) {
 func overloadNodes(t *testing.T, duration time.Duration, closed string, check func(*settlementLab, []*fastpay.Tx)) {
 	t.Helper()
 	const payers, perRound, round = 200, 40, time.Second / 5
-	inThrottledLab(t, 4, payers, closed, func(l *throttledLab) {
+	inBacklogLab(t, netfile.PaymentLane, 4, payers, closed, func(l *backlogLab) {
 		var payments []*fastpay.Tx
 		ticker := time.NewTicker(round)
 		defer ticker.Stop()
@@ -132,7 +135,7 @@ func TestBusyValidatorsTakeOverSettlement(t *testing.T) {
 func TestSlowNodeLetsNoCertifiedPaymentExpire(t *testing.T) {
 	t.Parallel()
 	const payers, life, seconds = 100, 200, 90
-	inThrottledLab(t, 1, payers, "", func(l *throttledLab) {
+	inBacklogLab(t, netfile.PaymentLane, 1, payers, "", func(l *backlogLab) {
 		var payments []*fastpay.Tx
 		for range seconds {
 			before := len(payments)
@@ -155,5 +158,53 @@ func TestSlowNodeLetsNoCertifiedPaymentExpire(t *testing.T) {
 		}
 		require.Equal(l.t, health.Degraded, during)
 		require.Equal(l.t, health.OK, conditionOf(l.t, l.dave, "backlog").Severity)
+	})
+}
+
+// settleOldest settles the first of the payments that is certified and not executed, if any, in a batch of its own.
+func (l *backlogLab) settleOldest(chain *tempo.Chain, sponsor *ecdsa.PrivateKey, payments []*fastpay.Tx) {
+	var list vaultlist.List
+	var head fastpay.Block
+	l.dave.Replica.Read(func(b *fastpay.Board) {
+		head = b.Latest()
+		for _, tx := range payments {
+			if qc, held := b.QC(tx.ID()); held && !b.Stage(tx.ID()).Executed() && list.Add(qc, true) {
+				return
+			}
+		}
+	})
+	if len(list.Payments) == 0 {
+		return
+	}
+	payer := tempo.Payer{Key: sponsor, FeeToken: testnet.FeeToken, MaxFee: l.rules(l.t).MaxFee(), Raised: 1}
+	tx, err := payer.Sign(l.Committee().ChainID(), head.Time, list.Gas(), tx76.Call{To: new(l.Committee().Vault()), Input: list.Input()})
+	require.NoError(l.t, err)
+	_, err = chain.Send(l.ctx, tx.Encode())
+	require.NoError(l.t, err)
+}
+
+// The payers offer one and a half times as much as a vault's blocks hold. Edgar settles only the oldest payment in each block. The
+// other validators take over its payments, and do not put them behind their own.
+func TestTricklingValidatorLosesItsTurns(t *testing.T) {
+	t.Parallel()
+	const payers, rounds = 150, 20
+	inBacklogLab(t, netfile.VaultLane, 4, payers, "edgar", func(l *backlogLab) {
+		chain := l.Chain.Dial(tempo.Options{Now: time.Now})
+		defer chain.Close()
+		var payments []*fastpay.Tx
+		for range rounds {
+			for payer := range payers {
+				payments = append(payments, l.nextOf(payer, 0))
+			}
+			l.submit(payments[len(payments)-payers:])
+			l.settleOldest(chain, l.sponsors["edgar"], payments)
+			waitBlocks(l.t, l.ctx, l.dave, 1)
+		}
+		var heights []uint64
+		for _, tx := range payments {
+			l.finalized(tx)
+			heights = append(heights, outcome(l.t, l.dave, tx.ID()))
+		}
+		require.Less(l.t, slices.Max(heights[:5*payers]), slices.Min(heights[len(heights)-payers:]), "the last round overtook one of the first five")
 	})
 }

@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/stretchr/testify/require"
 )
 
@@ -75,25 +73,4 @@ func TestEstimateFollowsTheNodes(t *testing.T) {
 	run(1, 100)
 	b.gas = 20_000 * transferGas
 	require.Less(t, b.load().wait, 5*time.Second, "the next burst starts with a new estimate")
-}
-
-// A slow or dishonest validator could otherwise keep its turns by submitting one old payment for each block.
-func TestExecutedPaymentsExtendNoTurnInOrdinaryAccounts(t *testing.T) {
-	s := newSettling(t)
-	var txs []*fastpay.Tx
-	for payer := range smallBacklog/transferGas + 2 {
-		txs = append(txs, s.tx(payer, 0, ""))
-	}
-	for _, tx := range txs {
-		s.certify(tx)
-		s.follow()
-	}
-	s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(2), Finalized: at(1), Outcomes: []tx76.Outcome{outcomeOf(s.committee, txs[0], 2)}}, s.now)
-	s.follow()
-	require.True(t, s.admission.status().load.congested())
-
-	s.now = s.now.Add(s.turnLength())
-	last := s.open[txs[len(txs)-1].ID()]
-	s.advanceTurn(last)
-	require.EqualValues(t, 1, last.turns)
 }

@@ -2,11 +2,9 @@ package settle
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 )
 
 // newPayment is a payment that is not in Settler.open yet.
@@ -38,7 +36,7 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 		s.admission.follow(b)
 		current = s.admission.status().load
 	})
-	s.closeAll(ended)
+	s.noteProgress(s.closeAll(ended), current.included)
 	if s.kind.sharesLimit {
 		s.load = current
 	}
@@ -73,33 +71,22 @@ func (s *Settler) takeChanges(b *fastpay.Board) (certified []newPayment, ended [
 	return certified, ended
 }
 
-// closeAll removes payments from Settler.open and from the queue.
-func (s *Settler) closeAll(ended []endedPayment) {
-	oldest := uint64(math.MaxUint64)
+// closeAll removes payments from Settler.open and from the queue. It returns the order of each executed one.
+func (s *Settler) closeAll(ended []endedPayment) (executed []uint64) {
 	for _, p := range ended {
 		id := p.tx.ID()
 		if u := s.open[id]; u != nil {
 			s.dequeue(u)
 			delete(s.open, id)
 			if p.stage.Executed() {
-				oldest = min(oldest, u.order)
+				executed = append(executed, u.order)
 			}
 		}
 		if p.stage.Terminal() {
 			s.submissions.end(id, p.stage)
 		}
 	}
-	if oldest != math.MaxUint64 {
-		s.noteProgress(oldest)
-	}
-}
-
-// noteProgress records that the newest block has executed payments. Call it before updating the load.
-func (s *Settler) noteProgress(oldest uint64) {
-	s.lastBlock = s.mark()
-	if s.load.gas > vaultlist.DefaultMaxGas {
-		s.extendTurns(oldest)
-	}
+	return executed
 }
 
 // track returns the open payment, and adds it if necessary. A payment in a closure may have no QC.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allegro-p2p/allegro/fastpay/vaultlist"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 )
@@ -15,6 +16,8 @@ const (
 	rosterLife = 100 * time.Millisecond
 	// maxProgress is the number of entries in [Settler.progress].
 	maxProgress = 4
+	// minProgressGas is the least gas of the network's payments with which a block extends turns.
+	minProgressGas = vaultlist.BlockGas / 8
 )
 
 // mark is a moment in both measures of a turn: time and block height.
@@ -36,8 +39,8 @@ func (m mark) latest(other mark) mark {
 
 // progress records that payments were executed or submitted while a backlog was waiting.
 type progress struct {
-	oldest uint64 // the [unsettled.order] of the first of them
-	at     mark
+	front uint64 // the [unsettled.order] that they have reached
+	at    mark
 }
 
 // urgency returns the remaining lifetime at which every validator submits a payment, if there is no backlog.
@@ -71,16 +74,32 @@ func (s *Settler) slack(u *unsettled) time.Duration {
 	return s.timeLeft(u) - s.cfg.urgency() - s.load.wait
 }
 
+// noteProgress records that the newest block has executed the payments with the given orders, which took the given gas.
+// Call it before updating the load.
+//
+// A validator must not keep its turns by settling a few old payments in each block. A block therefore extends no turn
+// if it executes little, and its oldest quarter does not count.
+func (s *Settler) noteProgress(executed []uint64, gas uint64) {
+	if len(executed) == 0 {
+		return
+	}
+	s.lastBlock = s.mark()
+	if s.load.gas > vaultlist.DefaultMaxGas && gas >= minProgressGas {
+		slices.Sort(executed)
+		s.extendTurns(executed[len(executed)/4])
+	}
+}
+
 // extendTurns extends the current turn of the payments that were certified after the one with the given order.
-func (s *Settler) extendTurns(oldest uint64) {
-	s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{oldest, s.mark()})
+func (s *Settler) extendTurns(front uint64) {
+	s.progress = append(s.progress[max(len(s.progress)+1-maxProgress, 0):], progress{front, s.mark()})
 }
 
 // advanceTurn brings a payment's turn up to date. While older payments of a backlog make progress, the validator whose
 // turn it is presumably has not reached this one, so it keeps the turn.
 func (s *Settler) advanceTurn(u *unsettled) {
 	for _, p := range s.progress {
-		if p.oldest < u.order && !p.at.before(u.turn) {
+		if p.front < u.order && !p.at.before(u.turn) {
 			u.turn = u.turn.latest(s.after(p.at, 1))
 		}
 	}

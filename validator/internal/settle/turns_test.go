@@ -5,6 +5,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/allegro-p2p/allegro/tempo/tx76"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/stretchr/testify/require"
 )
@@ -75,4 +76,43 @@ func TestStuckPaymentExtendsNoTurn(t *testing.T) {
 	s.pass(s.cfg.BlockTime)
 	s.advanceTurn(s.open[later.ID()])
 	require.EqualValues(t, 1, s.open[later.ID()].turns)
+}
+
+// A block executes the oldest and the newest payments of a backlog, while a payment between them waits.
+func TestExecutedPaymentsExtendTurns(t *testing.T) {
+	const enough = minProgressGas / transferGas
+	for name, c := range map[string]struct {
+		sharesLimit    bool
+		oldest, newest int
+		extended       bool
+	}{
+		"older payments":                        {true, enough, 0, true},
+		"older payments without a shared limit": {false, enough, 0, false},
+		"too few older payments":                {true, enough - 1, 0, false},
+		"as many newer payments":                {true, enough, enough, true},
+		"mostly newer payments":                 {true, enough / 5, enough, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSettling(t)
+			s.kind.sharesLimit = c.sharesLimit
+			var waiting *unsettled
+			var outcomes []tx76.Outcome
+			for payer, count := 0, 3*enough; payer < count; payer++ {
+				tx := s.tx(payer, 0, "")
+				s.certify(tx)
+				s.follow()
+				if payer < c.oldest || payer >= count-c.newest {
+					outcomes = append(outcomes, outcomeOf(s.committee, tx, 2))
+				} else {
+					waiting = s.open[tx.ID()]
+				}
+			}
+			s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(2), Finalized: at(1), Outcomes: outcomes}, s.now)
+			s.follow()
+
+			s.now = s.now.Add(s.turnLength())
+			s.advanceTurn(waiting)
+			require.Equal(t, c.extended, waiting.turns == 0)
+		})
+	}
 }
