@@ -78,21 +78,15 @@ func (s *Settler) isInFlightID(id fastpay.ID) bool {
 	return u != nil && s.isInFlight(u)
 }
 
-// place is a payment's position in the queue. Urgent payments come first, and then those with the lowest rank, so a
-// payment that is taken over does not wait behind the whole backlog again.
+// place is a payment's position in the queue. Urgent payments come first, ordered by deadline. The others are ordered by
+// rank, so a payment that is taken over does not wait behind the whole backlog again.
 type place struct {
-	urgent bool
-	rank   uint64
+	deadline uint64 // math.MaxUint64 unless the payment is urgent
+	rank     uint64
 }
 
 func (p place) compare(other place) int {
-	switch {
-	case p.urgent == other.urgent:
-		return cmp.Compare(p.rank, other.rank)
-	case p.urgent:
-		return -1
-	}
-	return +1
+	return cmp.Or(cmp.Compare(p.deadline, other.deadline), cmp.Compare(p.rank, other.rank))
 }
 
 func newQueue() *btreemap.BTreeMap[place, *unsettled] {
@@ -101,7 +95,11 @@ func newQueue() *btreemap.BTreeMap[place, *unsettled] {
 }
 
 func (s *Settler) enqueue(u *unsettled, urgent bool) {
-	if at := (place{urgent, u.rank}); u.place != at {
+	at := place{math.MaxUint64, u.rank}
+	if urgent {
+		at.deadline = u.deadline
+	}
+	if u.place != at {
 		s.dequeue(u)
 		u.place = at
 		s.queue.ReplaceOrInsert(at, u)

@@ -15,6 +15,11 @@ func TestQueueOrder(t *testing.T) {
 		"payments that are queued late keep their place": {func(*fixture, []*unsettled) {}, []int{0, 1, 2}},
 		"an urgent payment is first":                     {func(s *fixture, u []*unsettled) { s.enqueue(u[2], true) }, []int{2, 0, 1}},
 		"a payment that is sent again is last":           {func(s *fixture, u []*unsettled) { s.enqueue(s.take(1)[0], false) }, []int{1, 2, 0}},
+		"urgent payments are ordered by deadline": {func(s *fixture, u []*unsettled) {
+			u[2].deadline--
+			s.enqueue(u[1], true)
+			s.enqueue(u[2], true)
+		}, []int{2, 1, 0}},
 		"a stuck payment is last": {func(s *fixture, u []*unsettled) {
 			s.backOff(u[0], nil)
 			s.now = u[0].retry
