@@ -44,20 +44,21 @@ type load struct {
 
 // observe updates the rate at a new height. waiting is the backlog before the new blocks, and included is their share of
 // it. Only a large backlog shows how much other traffic and the nodes allow. The longer it lasts, the more blocks are
-// averaged, so that a single large block does not admit a burst of payments.
+// averaged, so that a single large block does not admit a burst of payments. Without a large backlog the rate recovers
+// gradually, because the refusals themselves may have shortened the backlog.
 func (b *backlog) observe(height uint64, waiting int64, included uint64) {
 	if height <= b.height {
 		return
 	}
 	b.included = included / (height - b.height)
-	sample := b.blockGas
+	sample := b.included
 	if waiting > smallBacklog && b.height > 0 {
-		sample, b.samples = min(b.included, sample), b.samples+1
+		b.samples++
 	} else {
-		b.samples = 0
+		sample, b.samples = 2*b.rate, 0
 	}
 	window := min(max(b.samples/4, b.minWindow), b.maxWindow)
-	b.height, b.rate = height, max(((window-1)*b.rate+sample)/window, minRate)
+	b.height, b.rate = height, max(((window-1)*b.rate+min(sample, b.blockGas))/window, minRate)
 }
 
 func (b *backlog) load() load {

@@ -68,9 +68,23 @@ func TestEstimateFollowsTheNodes(t *testing.T) {
 	require.InEpsilon(t, 200, run(20, 100), 0.1)
 	require.InEpsilon(t, 4, run(10_000, 5_000), 0.1)
 	require.InEpsilon(t, 200, run(1_000, 100), 0.1, "a long history is forgotten")
+}
 
-	b.gas = smallBacklog
-	run(1, 100)
-	b.gas = 20_000 * transferGas
-	require.Less(t, b.load().wait, 5*time.Second, "the next burst starts with a new estimate")
+// The nodes accept 25 payments a block. The backlog becomes small for some blocks, and then a burst needs 200 s.
+func TestEstimateRecoversGradually(t *testing.T) {
+	admitsBurstAfter := func(blocks int) bool {
+		b := waitingPayments(5_000)
+		for range 50 {
+			b.execute(25)
+		}
+		b.gas = smallBacklog
+		for range blocks {
+			b.execute(25)
+		}
+		b.gas = 5_000 * transferGas
+		return b.load().admits(2*time.Minute, 15*time.Second)
+	}
+	require.False(t, admitsBurstAfter(1))
+	require.False(t, admitsBurstAfter(3))
+	require.True(t, admitsBurstAfter(15))
 }
