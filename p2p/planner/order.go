@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,26 +154,34 @@ func limitExpiry(b *fastpay.Board, plan *fastpay.Plan) {
 	}
 }
 
-// now returns the median of the chain times that validators report, or this peer's own estimate if there are no reports
-// (section 5). Dishonest validators cannot move it below the block's time, or more than clockSlack above the own
-// estimate.
+// now returns the weighted median of the chain times that validators report, or this peer's own estimate if there are
+// no reports (section 5). Dishonest validators cannot move it below the block's time, or more than clockSlack above the
+// own estimate.
 func (t *Turn) now() uint64 {
 	p := t.planner
 	at := p.snap.Block()
-	var reported []uint64
-	p.cfg.Replica.Read(func(b *fastpay.Board) {
-		for _, h := range b.Heads(t.committee.ID()) {
-			if h.View().FinalizedHeight == at.Number {
-				reported = append(reported, h.View().Time)
-			}
-		}
-	})
+	var heads []*fastpay.Head
+	p.cfg.Replica.Read(func(b *fastpay.Board) { heads = b.Heads(t.committee.ID()) })
+	heads = slices.DeleteFunc(heads, func(h *fastpay.Head) bool { return h.View().FinalizedHeight != at.Number })
 	own := at.Time + uint64(max(p.cfg.Now().Sub(p.seen), 0)/time.Second)
-	if len(reported) == 0 {
+	if len(heads) == 0 {
 		return own
 	}
-	slices.Sort(reported)
-	return min(max(reported[len(reported)/2], at.Time), own+clockSlack)
+	return min(max(medianTime(t.committee, heads), at.Time), own+clockSlack)
+}
+
+// medianTime sorts one or more Heads, and returns the earliest time that more than half of their weight does not exceed.
+func medianTime(c *fastpay.Committee, heads []*fastpay.Head) uint64 {
+	slices.SortFunc(heads, func(a, b *fastpay.Head) int { return cmp.Compare(a.View().Time, b.View().Time) })
+	var total uint64
+	for _, h := range heads {
+		total += c.Weight(h.Signer())
+	}
+	for i, weight := 0, uint64(0); ; i++ {
+		if weight += c.Weight(heads[i].Signer()); weight > total/2 {
+			return heads[i].View().Time
+		}
+	}
 }
 
 // leastExpiry returns the earliest valid_before of a payment that is signed now. Shortly before a committee change,

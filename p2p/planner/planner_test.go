@@ -37,7 +37,8 @@ type world struct {
 	onRead    func()               // called for every lane that is read, if not nil
 }
 
-func newWorld(t *testing.T) *world {
+// newWorld returns a planner for four validators. The first ones have the given weights, and the others 1.
+func newWorld(t *testing.T, weights ...uint64) *world {
 	t.Helper()
 	w := &world{}
 	for i := range 4 {
@@ -50,6 +51,9 @@ func newWorld(t *testing.T) *world {
 	var members []fastpay.Member
 	for _, k := range w.keys {
 		members = append(members, fastpay.Member{Key: [32]byte(k.Public().(ed25519.PublicKey)), Weight: 1})
+	}
+	for i, weight := range weights {
+		members[i].Weight = weight
 	}
 	var err error
 	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 100_000, fastpay.PaymentLane, members)
@@ -233,22 +237,25 @@ func TestACreditThatEndsTooSoonIsNotSpendable(t *testing.T) {
 	require.Equal(t, uint64(1_065), env.ValidBefore)
 }
 
-// now is the median of the validators' reports. Dishonest reports cannot move it before the block's time or far ahead
-// of the own clock.
+// now is the weighted median of the validators' reports. Dishonest reports cannot move it before the block's time or far
+// ahead of the own clock.
 func TestMembersTimeIsBounded(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		reports []uint64
 		want    uint64
+		weights []uint64
 	}{
-		{"no reports", nil, 1_000},
-		{"all agree", []uint64{1_002, 1_002, 1_002}, 1_002},
-		{"one of four lies low", []uint64{0, 1_001, 1_002, 1_002}, 1_002},
-		{"the only one lies low", []uint64{0}, 1_000},
-		{"the only one lies high", []uint64{1 << 40}, 1_000 + clockSlack},
+		{"no reports", nil, 1_000, nil},
+		{"all agree", []uint64{1_002, 1_002, 1_002}, 1_002, nil},
+		{"one of four lies low", []uint64{0, 1_001, 1_002, 1_002}, 1_002, nil},
+		{"the only one lies low", []uint64{0}, 1_000, nil},
+		{"the only one lies high", []uint64{1 << 40}, 1_000 + clockSlack, nil},
+		{"a light one lies high", []uint64{1 << 40, 1_002}, 1_002, []uint64{1, 3}},
+		{"three light ones lie low", []uint64{1_002, 0, 0, 0}, 1_002, []uint64{7}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newWorld(t, tc.weights...)
 			turn := w.pinAndTake(t, 1, 1_000)
 			defer turn.Release()
 			for signer, reported := range tc.reports {

@@ -26,7 +26,7 @@ var wallets = []mutant{
 	behavior("wallet-expiry", "5.6: a wallet's payment expires with its credits",
 		planner.never("expiry", "plan.Expiry > 0")),
 	behavior("wallet-time", "5.7: dishonest validators cannot move a wallet's time",
-		planner.before("now", "slices.Sort(reported)", "return slices.Max(reported)")),
+		planner.before("medianTime", "var total uint64", "return heads[len(heads)-1].View().Time")),
 	behavior("wallet-fee", "5.8: a wallet offers exactly the required fee",
 		planner.before("plan", "ask :=", "if !env.Fee.IsZero() { env.Fee[0]++ }")),
 	behavior("wallet-parents", "5.8: a wallet cites as few parents as cover the debit",

@@ -99,11 +99,7 @@ func (w *world) checkRefusal(h *host, asked time.Time, err error) {
 	}
 	w.locked(func() {
 		since := asked.Add(-w.viewLag())
-		least := chainNow() + w.minSettle + 7
-		if slices.ContainsFunc(w.order, func(h *host) bool { return h.dishonest }) {
-			least += 5 // a false Head can advance the wallet's time by this much (section 5, rule 7)
-		}
-		expiresSoon := func(p *payment) bool { return w.pendingAt(since)(p) && p.ValidBefore < least }
+		expiresSoon := func(p *payment) bool { return w.pendingAt(since)(p) && p.ValidBefore < chainNow()+w.minSettle+7 }
 		if w.calm(w.began, time.Now()) && w.wealthy() && len(w.epochs) == 1 && !w.chain.disturbed(w.began, time.Now()) &&
 			h.soleWriter() && !slices.ContainsFunc(w.payments.all, expiresSoon) {
 			w.failLocked(checkWallet, "%s refuses to pay on a calm network: %v", h.name, err)

@@ -68,6 +68,11 @@ func TestEstimateFollowsTheNodes(t *testing.T) {
 	require.InEpsilon(t, 200, run(20, 100), 0.1)
 	require.InEpsilon(t, 4, run(10_000, 5_000), 0.1)
 	require.InEpsilon(t, 200, run(1_000, 100), 0.1, "a long history is forgotten")
+
+	b.gas = smallBacklog
+	run(10, 100)
+	b.gas = 20_000 * transferGas
+	require.Less(t, b.load().wait, 5*time.Second, "a later burst starts with a new estimate")
 }
 
 // The nodes accept 25 payments a block. The backlog becomes small for some blocks, and then a burst needs 200 s.
