@@ -1,6 +1,7 @@
 package validator
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -36,11 +37,22 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
+	return newFixtureAmong(t, 1)
+}
+
+// newFixtureAmong returns a fixture whose committee has a number of validators.
+func newFixtureAmong(t *testing.T, validators int) *fixture {
+	t.Helper()
 	seed := sha256.Sum256([]byte("member"))
 	w := &fixture{t: t, signer: NewKeySigner(ed25519.NewKeyFromSeed(seed[:])), chain: &fakeChain{headers: make(map[uint64]tempo.Header)}}
 	var err error
-	member := fastpay.Member{Key: w.signer.Key(), Weight: 1}
-	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 1<<40, fastpay.PaymentLane, []fastpay.Member{member})
+	members := []fastpay.Member{{Key: w.signer.Key(), Weight: 1}}
+	for i := 1; i < validators; i++ {
+		seed := sha256.Sum256(fmt.Appendf(nil, "member %d", i))
+		members = append(members, fastpay.Member{Key: NewKeySigner(ed25519.NewKeyFromSeed(seed[:])).Key(), Weight: 1})
+	}
+	slices.SortFunc(members, func(a, b fastpay.Member) int { return bytes.Compare(a.Key[:], b.Key[:]) })
+	w.committee, err = fastpay.NewCommittee(1337, 1, 0, 1<<40, fastpay.PaymentLane, members)
 	require.NoError(t, err)
 	w.rules, err = fastpay.NewRules(fastpay.Config{
 		Committees: []*fastpay.Committee{w.committee},

@@ -32,12 +32,12 @@ type journal struct {
 	store   *replica.Store
 	replica *replica.Replica
 	rules   *fastpay.Rules
-	rounds  map[common.Hash]round            // the last round of each committee; owned by the caller of append
-	urgent  func(committee common.Hash) bool // see [round.with]
+	rounds  map[common.Hash]round // the last round of each committee; owned by the caller of append
+	pace    func(committee common.Hash) pace
 }
 
-func newJournal(store *replica.Store, r *replica.Replica, rules *fastpay.Rules, urgent func(common.Hash) bool) *journal {
-	return &journal{store: store, replica: r, rules: rules, rounds: make(map[common.Hash]round), urgent: urgent}
+func newJournal(store *replica.Store, r *replica.Replica, rules *fastpay.Rules, pace func(common.Hash) pace) *journal {
+	return &journal{store: store, replica: r, rules: rules, rounds: make(map[common.Hash]round), pace: pace}
 }
 
 // voteSet holds votes under one Merkle root.
@@ -79,7 +79,7 @@ func (j *journal) append(promises []*fastpay.Promise, now time.Time) ([]ballot, 
 			return nil, fmt.Errorf("recording votes: %w", err)
 		}
 		ballots[i].root = root
-		r, err := j.rounds[ballots[i].committee].with(&ballots[i], committee, now, j.urgent(committee.ID()))
+		r, err := j.rounds[ballots[i].committee].with(&ballots[i], committee, now, j.pace(committee.ID()))
 		if err != nil {
 			return nil, fmt.Errorf("recording votes: %w", err)
 		}

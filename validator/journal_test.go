@@ -20,7 +20,7 @@ func (w *fixture) journal(store *replica.Store) *journal {
 	w.t.Helper()
 	r, err := replica.New(replica.Config{Rules: w.rules, Limits: fastpay.DefaultBoardLimits(), Store: store})
 	require.NoError(w.t, err)
-	return newJournal(store, r, w.rules, func(common.Hash) bool { return false })
+	return newJournal(store, r, w.rules, func(common.Hash) pace { return pace{} })
 }
 
 // votes records and syncs votes for payments.

@@ -2,9 +2,11 @@ package validator
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/ethereum/go-ethereum/common"
 )
 
@@ -21,22 +23,35 @@ type signedBatch struct {
 type publisher struct {
 	signed chan signedBatch // from the signer
 	now    func() time.Time
+	after  func(time.Duration) <-chan time.Time // see [time.After]
 	sign   func(ctx context.Context, committee common.Hash, votes voteSet) (*fastpay.Batch, error)
 	failed func(error) // reports an error of the signer
 	gossip func(context.Context, *fastpay.Batch) error
+
+	saturated atomic.Bool // the timers of recent rounds were late; see [wake.Lag]
+}
+
+// paceOf returns the current conditions for a committee's rounds.
+func (v *Validator) paceOf(committee common.Hash) pace {
+	return pace{urgent: v.node.HasVoteObservers(committee), saturated: v.publisher.saturated.Load()}
 }
 
 func (p *publisher) run(ctx context.Context) error {
 	var last signedBatch // the newest batch of the unpublished round
 	var end <-chan time.Time
+	var due time.Time // of end
+	var lag wake.Lag
 	for {
 		select {
 		case next := <-p.signed:
 			if last.votes != nil && !last.ballot.sameRound(&next.ballot) {
 				p.publish(ctx, last)
 			}
-			last, end = next, time.After(next.ballot.round.end.Sub(p.now()))
+			wait := max(next.ballot.round.end.Sub(p.now()), 0)
+			last, end, due = next, p.after(wait), time.Now().Add(wait)
 		case <-end:
+			lag.Observe(due)
+			p.saturated.Store(lag.Saturated())
 			p.publish(ctx, last)
 			last, end = signedBatch{}, nil
 		case <-ctx.Done():

@@ -107,7 +107,7 @@ func New(cfg Config) (*Validator, error) {
 		return nil, err
 	}
 	v.replica = v.assembly.Replica
-	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules, func(c common.Hash) bool { return v.node.HasVoteObservers(c) })
+	v.journal = newJournal(cfg.Store, v.replica, cfg.Rules, v.paceOf)
 	if v.settler, err = newSettler(v); err != nil {
 		return nil, fmt.Errorf("validator: %w", err)
 	}
@@ -129,7 +129,7 @@ func New(cfg Config) (*Validator, error) {
 	v.node = v.assembly.Node
 	v.engine.sendRefusals, v.engine.charge = v.node.TellRefusals, v.node.Charge
 	v.publisher = &publisher{
-		signed: make(chan signedBatch, maxUnpublished), now: cfg.Now,
+		signed: make(chan signedBatch, maxUnpublished), now: cfg.Now, after: time.After,
 		sign: v.signBatch, failed: v.halt.set, gossip: v.node.PublishBatch,
 	}
 	v.registerHealth()
