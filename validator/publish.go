@@ -10,8 +10,13 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 )
 
-// maxUnpublished bounds the batches that wait for the publisher.
-const maxUnpublished = 64
+const (
+	// maxUnpublished bounds the batches that wait for the publisher.
+	maxUnpublished = 64
+	// maxBallotWait is how long a round that has ended waits for a ballot that is still being synced or signed. Without
+	// the wait, all votes of the round would be gossiped again with that ballot.
+	maxBallotWait = 200 * time.Millisecond
+)
 
 // signedBatch is a ballot with its signature. Subscribed wallets have already received it.
 type signedBatch struct {
@@ -38,7 +43,7 @@ func (v *Validator) paceOf(committee common.Hash) pace {
 
 func (p *publisher) run(ctx context.Context) error {
 	var last signedBatch // the newest batch of the unpublished round
-	var end <-chan time.Time
+	var end, overdue <-chan time.Time
 	var due time.Time // of end
 	var lag wake.Lag
 	for {
@@ -48,15 +53,21 @@ func (p *publisher) run(ctx context.Context) error {
 				p.publish(ctx, last)
 			}
 			wait := max(next.ballot.round.end.Sub(p.now()), 0)
-			last, end, due = next, p.after(wait), time.Now().Add(wait)
+			last, end, overdue, due = next, p.after(wait), nil, time.Now().Add(wait)
+			continue
 		case <-end:
 			lag.Observe(due)
 			p.saturated.Store(lag.Saturated())
-			p.publish(ctx, last)
-			last, end = signedBatch{}, nil
+			if last.ballot.round.hasGrown() {
+				overdue = p.after(maxBallotWait)
+				continue
+			}
+		case <-overdue:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		p.publish(ctx, last)
+		last = signedBatch{}
 	}
 }
 

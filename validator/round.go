@@ -2,6 +2,7 @@ package validator
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -55,8 +56,12 @@ type round struct {
 	end      time.Time           // a further ballot can bring it forward
 	earliest time.Time           // the lower bound of end
 	lanes    map[common.Hash]int // the number of votes in each lane; only the caller of [round.with] may use it
+	size     *atomic.Int64       // the number of votes that have joined so far, shared by the copies of a round
 	voteSet
 }
+
+// hasGrown reports whether further votes have joined the round since this copy was made.
+func (r *round) hasGrown() bool { return r.size.Load() > int64(len(r.ids)) }
 
 // with adds a ballot's votes to the round, or starts a new round if this one has ended or is full.
 func (r round) with(b *ballot, c *fastpay.Committee, now time.Time, p pace) (_ round, err error) {
@@ -70,9 +75,10 @@ func (r round) with(b *ballot, c *fastpay.Committee, now time.Time, p pace) (_ r
 		if now.Sub(r.end) < interval {
 			end = later(nextMultiple(now, interval), earliest)
 		}
-		r = round{number: r.number + 1, end: end, earliest: earliest, lanes: r.lanes, voteSet: b.voteSet}
+		r = round{number: r.number + 1, end: end, earliest: earliest, lanes: r.lanes, size: new(atomic.Int64), voteSet: b.voteSet}
 		clear(r.lanes)
 	}
+	r.size.Store(int64(len(r.ids)))
 	if busy := r.countLanes(b.payments); busy || p.urgent || len(r.ids) >= large {
 		r.end = later(now, r.earliest)
 	}

@@ -117,9 +117,11 @@ func newRoundsTest(t *testing.T, validators int) *roundsTest {
 	return r
 }
 
-// vote signs one ballot.
-func (r *roundsTest) vote(txs ...*fastpay.Tx) {
-	b := r.votes(r.v.journal, txs...)[0]
+// vote syncs and signs one ballot.
+func (r *roundsTest) vote(txs ...*fastpay.Tx) { r.sign(r.votes(r.v.journal, txs...)[0]) }
+
+// sign passes a synced ballot to the publisher.
+func (r *roundsTest) sign(b ballot) {
 	batch, err := r.v.signBatch(r.t.Context(), b.committee, b.voteSet)
 	require.NoError(r.t, err)
 	r.v.publisher.signed <- signedBatch{batch, b}
@@ -178,6 +180,25 @@ func TestLengthOfRounds(t *testing.T) {
 				time.Sleep(time.Second)
 				require.Equal(t, tc.want, r.takeGossip())
 			})
+		})
+	}
+}
+
+// A ballot joins a round just before its end, and is signed only afterwards. The round waits for it, unless the disk or
+// the signer hangs.
+func TestRoundWaitsForItsLastBallot(t *testing.T) {
+	for signing, want := range map[time.Duration][]gossip{
+		30 * ms:     {{32 * ms, 2}},
+		time.Second: {{204 * ms, 1}, {1_002 * ms, 2}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRoundsTest(t, 4)
+			r.voteSteadily(1, 1, 2*ms)
+			slow := r.votes(r.v.journal, r.tx(1, 0, ""))[0]
+			time.Sleep(signing)
+			r.sign(slow)
+			time.Sleep(time.Second)
+			require.Equal(t, want, r.takeGossip())
 		})
 	}
 }
