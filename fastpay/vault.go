@@ -79,9 +79,10 @@ func (c *Committee) VaultVersion() int { return c.terms().version }
 
 // VaultKey derives from a vote key the secp256k1 key with which the validator votes in a vault.
 func VaultKey(key ed25519.PrivateKey) (*ecdsa.PrivateKey, error) {
-	secret := H(tagVaultKey, key.Seed())
-	return crypto.ToECDSA(secret[:]) // fails with a probability of 2^-128
+	return crypto.ToECDSA(vaultSecret(key).Bytes()) // fails with a probability of 2^-128
 }
+
+func vaultSecret(key ed25519.PrivateKey) common.Hash { return H(tagVaultKey, key.Seed()) }
 
 // VaultVoter returns the NodeKey for a [VaultKey]: its address, left-padded with zeros.
 func VaultVoter(key *ecdsa.PrivateKey) [32]byte {

@@ -1,6 +1,7 @@
 package fastpay
 
 import (
+	"crypto/ecdsa"
 	"crypto/ed25519"
 	"encoding/binary"
 	"math/big"
@@ -85,11 +86,10 @@ func (vaultScheme) voteDigest(c *Committee, _ ed25519.PublicKey, count int, root
 	return hashWords(vaultVotes, c.id, wordOf(uint64(count)), root)
 }
 
+// signVote signs with the [VaultKey]. It omits the public key, which takes longer to compute than the signature.
 func (vaultScheme) signVote(key ed25519.PrivateKey, digest common.Hash) ([64]byte, error) {
-	voter, err := VaultKey(key)
-	if err != nil {
-		return [64]byte{}, err
-	}
+	//lint:ignore SA1019 The replacements for D do not support secp256k1, and go-ethereum signs with D alone.
+	voter := &ecdsa.PrivateKey{PublicKey: ecdsa.PublicKey{Curve: crypto.S256()}, D: vaultSecret(key).Big()}
 	return SignForVault(digest, voter)
 }
 

@@ -197,7 +197,7 @@ func TestVaultMoneyThatLeaves(t *testing.T) {
 	equal(t, "spendable", plan.Funds.Spendable.Sign(), 0)
 }
 
-// VaultKey is deterministic, and different vote keys give different addresses.
+// VaultKey is deterministic, and different vote keys give different addresses. Votes are signed with it.
 func TestVaultKey(t *testing.T) {
 	seen := make(map[[32]byte]bool)
 	for i := range byte(20) {
@@ -211,6 +211,13 @@ func TestVaultKey(t *testing.T) {
 			t.Error("two keys vote with one address")
 		}
 		seen[VaultVoter(a)] = true
+
+		digest := common.Hash{i}
+		want, err := SignForVault(digest, a)
+		noError(t, err)
+		got, err := vaultScheme{}.signVote(key, digest)
+		noError(t, err)
+		equal(t, "signature", got, want)
 	}
 }
 
