@@ -19,6 +19,7 @@ import (
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/p2p/replica"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
@@ -52,13 +53,14 @@ type barePayment struct {
 
 // startBare starts a network with the wallets and accounts of [DefaultConfig].
 func startBare(tb testing.TB, validators int, pace time.Duration) *bareNetwork {
-	signers, err := newSigners(validators)
+	signers, err := newSigners(validators, false)
 	require.NoError(tb, err)
 	workers, ctx := errgroup.WithContext(tb.Context())
 	n := &bareNetwork{signers: signers, tb: tb, ctx: ctx, pace: pace, subscribed: make(chan struct{}, bareQueue)}
 	var members []p2p.Member
 	var peers []*barePeer
-	for i, signer := range n.members {
+	for i, voteKey := range n.voteKeys {
+		signer := validator.NewKeySigner(voteKey)
 		cfg, key, name := p2p.DefaultConfig(p2p.RoleValidator), signer.Key(), fmt.Sprint("validator", i)
 		cfg.ValidatorKey, cfg.SignHello, cfg.Members = key[:], signer.SignHello, slices.Clone(members)
 		p := n.startPeer(name, cfg)

@@ -24,13 +24,8 @@ func (p *signers) certified(t *testing.T, seq uint64, change func(*fastpay.Envel
 	tx, err := p.rules.SignTx(env, p.payer)
 	require.NoError(t, err)
 	var votes []*fastpay.Certificate
-	for i, member := range p.members {
-		ids := []fastpay.ID{tx.ID()}
-		root, err := fastpay.BatchRoot(ids)
-		require.NoError(t, err)
-		signature, err := member.SignBatch(t.Context(), p.committee.ID(), 1, root)
-		require.NoError(t, err)
-		batch, err := fastpay.NewBatch(p.committee, i, ids, signature)
+	for i, key := range p.voteKeys {
+		batch, err := fastpay.SignBatch(p.committee, i, []fastpay.ID{tx.ID()}, key)
 		require.NoError(t, err)
 		votes = append(votes, batch.Certificate(0))
 	}
@@ -39,7 +34,7 @@ func (p *signers) certified(t *testing.T, seq uint64, change func(*fastpay.Envel
 
 // Replay executes certified payments, and detects those that should not have been certified.
 func TestReplay(t *testing.T) {
-	p, err := newSigners(4)
+	p, err := newSigners(4, false)
 	require.NoError(t, err)
 	on := func(below *fastpay.QC) func(*fastpay.Envelope) {
 		return func(e *fastpay.Envelope) { e.Prev = below.Tx().ID() }
@@ -77,9 +72,9 @@ func TestReplay(t *testing.T) {
 
 // A payment is executed once its payer has received the money.
 func TestReplayWaitsForMoney(t *testing.T) {
-	rich, err := newSigners(1)
+	rich, err := newSigners(1, false)
 	require.NoError(t, err)
-	poor, err := newSigners(1)
+	poor, err := newSigners(1, false)
 	require.NoError(t, err)
 	gift := rich.certified(t, 0, func(e *fastpay.Envelope) { e.Recipient = poor.sender })
 	spent := poor.certified(t, 0, nil)
@@ -94,9 +89,9 @@ func TestReplayWaitsForMoney(t *testing.T) {
 
 // TestVerify refuses a certificate of another committee.
 func TestVerify(t *testing.T) {
-	p, err := newSigners(4)
+	p, err := newSigners(4, false)
 	require.NoError(t, err)
-	other, err := newSigners(4)
+	other, err := newSigners(4, false)
 	require.NoError(t, err)
 	all := []*fastpay.QC{p.certified(t, 0, nil), p.certified(t, 1, nil), p.certified(t, 2, nil)}
 	require.NoError(t, verify(t.Context(), p.rules, all))
@@ -120,7 +115,7 @@ func (w qcWallet) QC(id fastpay.ID) (*fastpay.QC, error) {
 }
 
 func TestCheckLane(t *testing.T) {
-	p, err := newSigners(4)
+	p, err := newSigners(4, false)
 	require.NoError(t, err)
 	first := p.certified(t, 0, nil)
 	second := p.certified(t, 1, func(e *fastpay.Envelope) { e.Prev = first.Tx().ID() })

@@ -169,7 +169,7 @@ func (f *Floor) document(batches ...float64) *FloorDocument {
 		Signatures: SignaturesDocument{us(s.Sign.CPU), us(s.Recover.CPU), us(s.Vote.CPU), us(s.Check.CPU)},
 	}
 	for _, batch := range batches {
-		certified := Work{Validators: f.Validators, Quorum: quorumOf(f.Validators), Batch: batch, Apart: true}
+		certified := Work{Validators: f.Validators, Quorum: quorumOf(f.Validators), Batch: batch, Apart: true, Vault: f.Vault}
 		settled := certified
 		settled.Settled = true
 		d.Ceilings = append(d.Ceilings, CeilingDocument{batch, s.Ceiling(certified), us(s.Payment(certified).CPU), s.Ceiling(settled), us(s.Payment(settled).CPU)})

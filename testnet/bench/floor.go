@@ -13,6 +13,7 @@ import (
 // Floor is the minimum cost of payments on a machine, measured without a real network of peers.
 type Floor struct {
 	Validators int
+	Vault      bool
 	RoundTrip  time.Duration
 	Signatures Signatures
 	// Alone and Steady are the latencies of the skeleton, a minimal implementation of certification: with one payment
@@ -26,6 +27,7 @@ const SteadyRate = 30
 // FloorConfig describes the network whose floor is measured.
 type FloorConfig struct {
 	Validators int
+	Vault      bool          // use the signature scheme of a vault
 	RoundTrip  time.Duration // between the payer and the validators
 	Dir        string        // see [Config]
 	// For is the duration of each measurement.
@@ -34,7 +36,7 @@ type FloorConfig struct {
 
 // MeasureFloor measures the floor with all cores of the machine.
 func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
-	p, err := newSigners(cfg.Validators)
+	p, err := newSigners(cfg.Validators, cfg.Vault)
 	if err != nil {
 		return nil, fmt.Errorf("floor: %w", err)
 	}
@@ -42,7 +44,7 @@ func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("floor: %w", err)
 	}
-	f := &Floor{Validators: cfg.Validators, RoundTrip: cfg.RoundTrip, Signatures: *signatures}
+	f := &Floor{Validators: cfg.Validators, Vault: cfg.Vault, RoundTrip: cfg.RoundTrip, Signatures: *signatures}
 	dir, err := os.MkdirTemp(cfg.Dir, "floor-")
 	if err != nil {
 		return nil, fmt.Errorf("floor: %w", err)
@@ -75,7 +77,7 @@ func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
 func (f *Floor) merge(later *Floor) *Floor {
 	a, b := &f.Signatures, &later.Signatures
 	return &Floor{
-		Validators: f.Validators, RoundTrip: f.RoundTrip,
+		Validators: f.Validators, Vault: f.Vault, RoundTrip: f.RoundTrip,
 		Signatures: Signatures{a.Sign.mean(b.Sign), a.Recover.mean(b.Recover), a.Vote.mean(b.Vote), a.Check.mean(b.Check)},
 		Alone:      newLatencies(slices.Concat(f.Alone, later.Alone)),
 		Steady:     newLatencies(slices.Concat(f.Steady, later.Steady)),

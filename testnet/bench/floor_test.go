@@ -22,6 +22,8 @@ func TestWorkOfAPayment(t *testing.T) {
 	require.EqualValues(t, 14_040_702, s.Payment(w).CPU, "plus the sponsor's signature, and the chain recovers both")
 	w.Batch = 10
 	require.EqualValues(t, 1_404_000+702, s.Payment(w).CPU, "votes share a signature")
+	w.Vault = true
+	require.EqualValues(t, 1_404_000+501, s.Payment(w).CPU, "a vault settles without a signature for each payment")
 }
 
 func TestCeilingIsOfTheWholeMachine(t *testing.T) {
@@ -37,28 +39,39 @@ func TestLatencies(t *testing.T) {
 
 // Measuring the floor leaves no files behind.
 func TestFloor(t *testing.T) {
-	dir := t.TempDir()
-	f, err := MeasureFloor(t.Context(), FloorConfig{Validators: 4, Dir: dir, For: 50 * time.Millisecond})
-	require.NoError(t, err)
-	for _, c := range []Cost{f.Signatures.Sign, f.Signatures.Recover, f.Signatures.Vote, f.Signatures.Check} {
-		require.Positive(t, c.Wall)
+	for _, vault := range []bool{false, true} {
+		dir := t.TempDir()
+		f, err := MeasureFloor(t.Context(), FloorConfig{Validators: 4, Vault: vault, Dir: dir, For: 50 * time.Millisecond})
+		require.NoError(t, err)
+		for _, c := range []Cost{f.Signatures.Sign, f.Signatures.Recover, f.Signatures.Vote, f.Signatures.Check} {
+			require.Positive(t, c.Wall)
+		}
+		require.NotEmpty(t, f.Alone)
+		require.Len(t, f.Steady, 1)
+		entries, err := os.ReadDir(dir)
+		require.NoError(t, err)
+		require.Empty(t, entries)
 	}
-	require.NotEmpty(t, f.Alone)
-	require.Len(t, f.Steady, 1)
-	entries, err := os.ReadDir(dir)
+}
+
+// The floor of a vault uses the votes that its contract verifies.
+func TestFloorOfAVaultUsesItsVotes(t *testing.T) {
+	p, err := newSigners(4, true)
 	require.NoError(t, err)
-	require.Empty(t, entries)
+	require.Equal(t, fastpay.VaultLane, p.rules.LaneKind())
+	signature, err := p.vote(0, fastpay.ID{1})
+	require.NoError(t, err)
+	_, err = fastpay.NewBatch(p.committee, 0, []fastpay.ID{{1}}, signature)
+	require.NoError(t, err)
 }
 
 // A signature for another payment does not count towards the quorum.
 func TestSkeletonCountsGoodVotesAlone(t *testing.T) {
-	p, err := newSigners(4)
+	p, err := newSigners(4, false)
 	require.NoError(t, err)
 	q := &request{id: fastpay.ID{1}, done: make(chan struct{})}
 	vote := func(signer int, id fastpay.ID) {
-		root, err := fastpay.BatchRoot([]fastpay.ID{id})
-		require.NoError(t, err)
-		signature, err := p.members[signer].SignBatch(t.Context(), p.committee.ID(), 1, root)
+		signature, err := p.vote(signer, id)
 		require.NoError(t, err)
 		q.take(p.committee, signer, signature)
 	}

@@ -56,7 +56,7 @@ func (c *Config) floor(ctx context.Context, run time.Duration) (*Floor, error) {
 	c.report("the floor", 0)
 	collect()
 	return MeasureFloor(ctx, FloorConfig{
-		Validators: c.Validators, RoundTrip: c.RoundTrip, Dir: c.Dir, For: min(max(run/floorShare, leastFloor), mostFloor),
+		Validators: c.Validators, Vault: c.Vault, RoundTrip: c.RoundTrip, Dir: c.Dir, For: min(max(run/floorShare, leastFloor), mostFloor),
 	})
 }
 
@@ -132,7 +132,8 @@ func (m *measured) perSecond() float64 {
 // work describes the signatures that each payment required.
 func (m *measured) work() Work {
 	return Work{
-		Validators: m.cfg.running(), Quorum: quorumOf(m.cfg.Validators), Batch: m.Usage.batch(), Apart: m.cfg.Clients > 1, Settled: m.cfg.Settle,
+		Validators: m.cfg.running(), Quorum: quorumOf(m.cfg.Validators), Batch: m.Usage.batch(), Apart: m.cfg.Clients > 1,
+		Settled: m.cfg.Settle, Vault: m.cfg.Vault,
 	}
 }
 

@@ -42,6 +42,8 @@ type Work struct {
 	Apart bool
 	// Settled adds the sponsor's signature, and the chain's recovery of both signatures.
 	Settled bool
+	// Vault means that Settled adds nothing, because a batch shares its signatures and the contract ignores the payer's.
+	Vault bool
 }
 
 // Payment returns the minimum cost of a payment. The payer signs once, and each validator and the payee recover that
@@ -54,7 +56,7 @@ func (s *Signatures) Payment(w Work) Cost {
 	}
 	quorum := float64(w.Quorum)
 	c := Cost{}.plus(1, s.Sign).plus(parties+payees, s.Recover)
-	if w.Settled {
+	if w.Settled && !w.Vault {
 		c = c.plus(1, s.Sign).plus(2, s.Recover)
 	}
 	return c.plus(parties/w.Batch, s.Vote).plus((parties*(quorum-1)+(1+payees)*quorum)/w.Batch, s.Check)
@@ -75,13 +77,12 @@ func measureSignatures(ctx context.Context, p *signers, d time.Duration) (*Signa
 	if err != nil {
 		return nil, err
 	}
-	hash := tx.Transaction(p.committee).SignHash()
-	ids := []fastpay.ID{tx.ID()}
-	root, err := fastpay.BatchRoot(ids)
+	hash, ids := tx.ID(), []fastpay.ID{tx.ID()}
+	signature, err := tx76.SignSecp256k1(hash, p.payer)
 	if err != nil {
 		return nil, err
 	}
-	vote, err := p.members[0].SignBatch(ctx, p.committee.ID(), 1, root)
+	vote, err := p.vote(0, tx.ID())
 	if err != nil {
 		return nil, err
 	}
@@ -96,11 +97,11 @@ func measureSignatures(ctx context.Context, p *signers, d time.Duration) (*Signa
 			return err
 		}},
 		{cost: &s.Recover, do: func() error {
-			_, _, err := tx76.Recover(hash, tx.Signature())
+			_, _, err := tx76.Recover(hash, signature)
 			return err
 		}},
 		{cost: &s.Vote, do: func() error {
-			_, err := p.members[0].SignBatch(ctx, p.committee.ID(), 1, root)
+			_, err := p.vote(0, tx.ID())
 			return err
 		}},
 		{cost: &s.Check, do: func() error {

@@ -10,10 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/link"
-	"github.com/allegro-p2p/allegro/tempo/tx76"
-	"github.com/allegro-p2p/allegro/validator"
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/ethereum/go-ethereum/rlp"
 )
 
 // skeleton is the minimal implementation of durable certification. The payer signs a payment, journals it and sends it
@@ -59,8 +56,8 @@ func newSkeleton(ctx context.Context, p *signers, dir string, roundTrip time.Dur
 	if err != nil {
 		return nil, err
 	}
-	for i, signer := range p.members {
-		member := &skeletonMember{party: p, signer: signer}
+	for i := range p.voteKeys {
+		member := &skeletonMember{party: p, signer: i}
 		host, err := s.add(dir, fmt.Sprintf("validator-%d", i+1), roundTrip, member.vote)
 		if err != nil {
 			return nil, err
@@ -95,7 +92,7 @@ func (s *skeleton) add(dir, name string, roundTrip time.Duration, answer func([]
 // skeletonMember is a validator.
 type skeletonMember struct {
 	party  *signers
-	signer *validator.KeySigner
+	signer int
 	votes  *journal
 }
 
@@ -109,11 +106,7 @@ func (m *skeletonMember) vote(raw []byte) ([]byte, error) {
 	if err := m.votes.append(id[:], raw); err != nil {
 		return nil, err
 	}
-	root, err := fastpay.BatchRoot([]fastpay.ID{id})
-	if err != nil {
-		return nil, err
-	}
-	return m.signer.SignBatch(context.Background(), m.party.committee.ID(), 1, root)
+	return m.party.vote(m.signer, id)
 }
 
 // pay makes one payment and returns once it has a quorum.
@@ -133,17 +126,12 @@ func (s *skeleton) pay(ctx context.Context) error {
 func (s *skeleton) send() (*request, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	env := s.party.envelope(s.next)
+	tx, err := s.party.rules.SignTx(s.party.envelope(s.next), s.party.payer)
+	if err != nil {
+		return nil, err
+	}
 	s.next++
-	signature, err := tx76.SignSecp256k1(env.Transaction(s.party.committee).SignHash(), s.party.payer)
-	if err != nil {
-		return nil, err
-	}
-	raw, err := rlp.EncodeToBytes([]any{rlp.RawValue(env.Encode()), signature})
-	if err != nil {
-		return nil, err
-	}
-	q := &request{id: env.ID(), done: make(chan struct{})}
+	raw, q := tx.Encode(), &request{id: tx.ID(), done: make(chan struct{})}
 	if err := s.journals[0].append(q.id[:], raw); err != nil {
 		return nil, err
 	}

@@ -92,7 +92,7 @@ func runBench(ctx context.Context, cmd *cli.Command, asJSON bool) error {
 	case cmd.IsSet("wallets"):
 		crowd, err = bench.MeasureCrowd(ctx, cfg, cmd.Int("wallets"), load)
 	case cmd.Bool("floor"):
-		floor := bench.FloorConfig{Validators: cfg.Validators, RoundTrip: cfg.RoundTrip, Dir: cfg.Dir, For: load.For}
+		floor := bench.FloorConfig{Validators: cfg.Validators, Vault: cfg.Vault, RoundTrip: cfg.RoundTrip, Dir: cfg.Dir, For: load.For}
 		doc, err = bench.DocumentFloor(ctx, floor, cfg.Version, fastpay.MaxPayments, fastpay.MaxBatch)
 	case cmd.Bool("table") || cmd.IsSet("fastpay"):
 		parts := cmd.StringSlice("part")
