@@ -141,14 +141,21 @@ func TestDepthCountsPendingPayments(t *testing.T) {
 	credit := passOn(5)
 	deeper(credit, 0)
 	prev := m.tx(6, 0, "").Lane().Genesis()
-	for seq := range fastpay.MaxDepth + 3 {
-		env := m.tx(6, uint64(seq), "", credit.ID()).Envelope()
+	var lane []*fastpay.Tx
+	extend := func(depth int) {
+		t.Helper()
+		env := m.tx(6, uint64(len(lane)), "", credit.ID()).Envelope()
 		env.Prev = prev
 		tx, err := m.rules.SignTx(env, m.payer(6))
 		require.NoError(t, err)
-		deeper(tx, float64(min(seq+1, fastpay.MaxDepth+1)))
-		prev = tx.ID()
+		deeper(tx, float64(depth))
+		lane, prev = append(lane, tx), tx.ID()
 	}
+	for seq := range fastpay.MaxDepth + 3 {
+		extend(min(seq+1, fastpay.MaxDepth+1))
+	}
+	m.block(3, append([]*fastpay.Tx{credit}, lane[:len(lane)-2]...)...)
+	extend(2)
 }
 
 // A bucket's exemplar is a payment with a latency in that bucket.

@@ -22,6 +22,7 @@ type stepLog struct {
 	votes    uint16
 
 	certified bool // the Board holds a QC
+	deep      bool // its closure at height has more than maxDepthSeen payments
 	awaiting  bool // the first block after the QC has not been seen
 	gossiped  bool // it has arrived by gossip and been forwarded
 	unsaved   bool // it has changed since it was written to the history
@@ -196,7 +197,7 @@ func (r *Replica) observe(i fastpay.Item, now time.Time) {
 		if first := t.steps[0].at; first > 0 {
 			took = now.Sub(r.timeOf(first))
 		}
-		r.metrics.certified(i.ID(), took, r.depth(i))
+		r.metrics.certified(i.ID(), took, r.depth(i, t))
 	}
 	if block, used := i.Landed(); used && t.qc != 0 && block.Number <= uint64(t.height) {
 		t.next = 0 // its block preceded the QC
@@ -266,19 +267,32 @@ func (t *stepLog) noteRefusal(signer int, r fastpay.Reject, at tick) {
 const maxDepthSeen = fastpay.MaxDepth + 1
 
 // depth returns the number of certified but unexecuted payments that a certified payment depends on, up to
-// maxDepthSeen.
-func (r *Replica) depth(i fastpay.Item) int {
+// maxDepthSeen. t is its step log, with the height of its QC.
+func (r *Replica) depth(i fastpay.Item, t *stepLog) int {
 	if below, alone := i.Below(); alone || below >= maxDepthSeen {
 		return min(below, maxDepthSeen)
 	}
 	if _, complete := r.board.Deadline(i.ID()); !complete {
 		return maxDepthSeen // the walk below would trigger balance reads
 	}
-	order, whole := r.board.PendingClosureWithin(i.ID(), maxDepthSeen)
-	if !whole {
-		return maxDepthSeen
+	if !r.followsDeep(i, t.height) {
+		if order, whole := r.board.PendingClosureWithin(i.ID(), maxDepthSeen); whole {
+			return max(0, len(order)-1) // order ends with the payment itself
+		}
 	}
-	return max(0, len(order)-1) // order ends with the payment itself
+	t.deep = true
+	return maxDepthSeen
+}
+
+// followsDeep reports whether a payment's predecessor had the highest depth at a height. Its own closure is then too large
+// as well, and needs no walk under the Board's lock.
+func (r *Replica) followsDeep(i fastpay.Item, height uint32) bool {
+	below, held := r.board.Item(i.Tx().Envelope().Prev)
+	if !held {
+		return false
+	}
+	t, _ := below.Note().(*stepLog)
+	return t != nil && t.deep && t.height == height
 }
 
 // observeLate measures how long after its payment's block a QC formed. It skips a payment that this peer first saw

@@ -190,7 +190,7 @@ func (r *Replica) observeBlock(b fastpay.Block, seen time.Time) {
 			t.awaiting, t.next = false, at
 			r.metrics.lead.Observe(r.timeOf(at).Sub(r.timeOf(t.qc)).Seconds())
 		default:
-			t.height = uint32(b.Number)
+			t.height, t.deep = uint32(b.Number), false
 			left = append(left, i)
 		}
 		for n := range t.steps {
