@@ -22,7 +22,7 @@ type stepLog struct {
 	votes    uint16
 
 	certified bool // the Board holds a QC
-	deep      bool // its closure at height has more than maxDepthSeen payments
+	deep      bool // the walk for its depth at height ended without a result
 	awaiting  bool // the first block after the QC has not been seen
 	gossiped  bool // it has arrived by gossip and been forwarded
 	unsaved   bool // it has changed since it was written to the history
@@ -284,8 +284,8 @@ func (r *Replica) depth(i fastpay.Item, t *stepLog) int {
 	return maxDepthSeen
 }
 
-// followsDeep reports whether a payment's predecessor had the highest depth at a height. Its own closure is then too large
-// as well, and needs no walk under the Board's lock.
+// followsDeep reports whether a payment's predecessor had the highest depth at a height. The payment's closure contains the
+// predecessor's, so it needs no walk under the Board's lock.
 func (r *Replica) followsDeep(i fastpay.Item, height uint32) bool {
 	below, held := r.board.Item(i.Tx().Envelope().Prev)
 	if !held {

@@ -54,7 +54,7 @@ func TestFloor(t *testing.T) {
 	}
 }
 
-// The floor of a vault uses the votes that its contract verifies.
+// The floor of a vault is measured with the votes of a vault's committee.
 func TestFloorOfAVaultUsesItsVotes(t *testing.T) {
 	p, err := newSigners(4, true)
 	require.NoError(t, err)
