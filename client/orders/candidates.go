@@ -95,8 +95,26 @@ type deferral struct {
 	obstacle obstacle
 }
 
-// deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up.
-func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, scanned map[*fastpay.Tx]bool, behind bool, now time.Time) []candidate {
+// overdueSlots returns the highest slot of each lane whose payment has waited for orderingWait. The waits of all lower slots
+// end with it, because it would otherwise overtake a payment that began to wait later.
+func (b *Book) overdueSlots(board *fastpay.Board, now time.Time) map[common.Hash]uint64 {
+	overdue := make(map[common.Hash]uint64)
+	for id, d := range b.outOfOrder {
+		if now.Sub(d.since) < orderingWait {
+			continue
+		}
+		if tx, held := board.Tx(id); held {
+			overdue[tx.LaneID()] = max(overdue[tx.LaneID()], tx.Seq())
+		}
+	}
+	return overdue
+}
+
+// deferOutOfOrder removes the payments that would overtake a predecessor in their lane; a later scan picks them up. overdue is
+// the result of [Book.overdueSlots], or nil unless the candidates include all deferred payments.
+func (b *Book) deferOutOfOrder(
+	board *fastpay.Board, candidates []candidate, scanned map[*fastpay.Tx]bool, overdue map[common.Hash]uint64, behind bool, now time.Time,
+) []candidate {
 	lanes := make(map[common.Hash]obstacle) // of the last deferred payment of each lane
 	return slices.DeleteFunc(candidates, func(c candidate) bool {
 		if c.rank == openRank || c.tx.Seq() == 0 {
@@ -112,7 +130,7 @@ func (b *Book) deferOutOfOrder(board *fastpay.Board, candidates []candidate, sca
 			d.since = now
 		}
 		b.outOfOrder[id] = deferral{d.since, found}
-		if now.Sub(d.since) >= orderingWait {
+		if c.tx.Seq() <= overdue[lane] {
 			found = noObstacle
 		}
 		lanes[lane] = found

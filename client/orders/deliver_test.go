@@ -294,6 +294,42 @@ func TestLaneIsDeliveredInOrder(t *testing.T) {
 	})
 }
 
+// The third payment has waited longest. When its wait ends, it must not overtake the second, which still waits for the first.
+func TestEndOfAWaitKeepsTheLaneInOrder(t *testing.T) {
+	for name, lateVote := range map[string]bool{"at a block": false, "between blocks": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, r := newWorld(t), newReceiver()
+				w.cfg.Policy = acceptance.Policy{{At: fastpay.StageIncluded}}
+				s := w.start(r)
+				defer s.close()
+				first := w.tx(1, 5, "")
+				second := w.next(1, first, 5)
+				third := w.next(1, second, 5)
+				s.replica.behind.Store(true)
+				s.block(0, w.settles(first, 1), w.settles(second, 1), w.settles(third, 1))
+				require.NoError(t, s.replica.AddPayment(fastpay.Payment{Tx: third}))
+				if !lateVote {
+					s.certify(third)
+				}
+				time.Sleep(10 * time.Second)
+				s.certify(second)
+				s.block(0)
+				time.Sleep(20 * time.Second)
+				require.Empty(t, r.list())
+				if lateVote {
+					s.certify(third)
+				}
+				s.block(0)
+				require.Equal(t, []string{
+					message(second, orders.KindAccepted), message(second, orders.KindFinal),
+					message(third, orders.KindAccepted), message(third, orders.KindFinal),
+				}, r.list())
+			})
+		})
+	}
+}
+
 // During an outage each payer's first message is tried once. Then single messages probe the receiver, and all others
 // follow when it is back.
 func TestUnreachableReceiverIsNotFlooded(t *testing.T) {

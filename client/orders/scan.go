@@ -73,8 +73,9 @@ func (b *Book) scan() (result scanResult) {
 				}
 			}
 		}
+		var overdue map[common.Hash]uint64
 		if b.certified || result.newBlock { // otherwise they wait for a block anyway, and a large wallet has thousands
-			ids = slices.AppendSeq(ids, maps.Keys(b.outOfOrder))
+			ids, overdue = slices.AppendSeq(ids, maps.Keys(b.outOfOrder)), b.overdueSlots(board, now)
 		}
 		ids = append(ids, b.awaitingText...)
 		if b.stale {
@@ -88,7 +89,7 @@ func (b *Book) scan() (result scanResult) {
 		candidates, selected, evicted := b.candidates(board, ids)
 		// Order them under the same read, so that no payment can arrive in between and be overtaken.
 		sortCandidates(candidates)
-		candidates = b.deferOutOfOrder(board, candidates, selected, behind, now)
+		candidates = b.deferOutOfOrder(board, candidates, selected, overdue, behind, now)
 		result.states, result.evicted = slices.Grow(b.spareStates, len(candidates))[:len(candidates)], evicted
 		uncertain := b.certified && len(b.outOfOrder) > 0
 		for i, c := range candidates {
