@@ -123,6 +123,7 @@ func (b *Book) deferOutOfOrder(
 		id, lane := c.tx.ID(), c.tx.LaneID()
 		found := max(lanes[lane], b.obstacleBelow(board, c.tx, scanned, behind))
 		if found == noObstacle || found == missingVotes && !board.Stage(id).Executed() {
+			delete(b.outOfOrder, id) // a later obstacle starts a new wait
 			return false
 		}
 		d, waits := b.outOfOrder[id]

@@ -330,6 +330,32 @@ func TestEndOfAWaitKeepsTheLaneInOrder(t *testing.T) {
 	}
 }
 
+// The third payment waited for its predecessors long ago. That must not end the second one's wait for the first one's votes.
+func TestEarlierWaitDoesNotShortenALaterOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, r := newWorld(t), newReceiver()
+		w.cfg.Policy = acceptance.Policy{{At: fastpay.StageIncluded}}
+		s := w.start(r)
+		defer s.close()
+		first := w.tx(1, 5, "")
+		second := w.next(1, first, 5)
+		third := w.next(1, second, 5)
+		s.replica.behind.Store(true)
+		s.block(0)
+		s.certify(third)
+		s.replica.behind.Store(false)
+		require.NoError(t, s.replica.AddPayment(fastpay.Payment{Tx: first}))
+		s.certify(second)
+		s.block(0)
+		time.Sleep(30 * time.Second)
+		s.block(1, w.settles(first, w.height+1), w.settles(second, w.height+1))
+		require.Empty(t, r.list())
+		s.certify(first)
+		s.block(2)
+		require.Equal(t, []string{message(first, orders.KindAccepted), message(second, orders.KindAccepted)}, r.list())
+	})
+}
+
 // During an outage each payer's first message is tried once. Then single messages probe the receiver, and all others
 // follow when it is back.
 func TestUnreachableReceiverIsNotFlooded(t *testing.T) {
