@@ -191,6 +191,7 @@ func (w *world) transactionFault(s *submission) string {
 	}
 	switch voted := p.votes[slices.Index(p.epoch.members, s.host)] != nil; {
 	case !s.host.awake(s.at.Add(-w.viewLag()), s.at):
+	case len(w.epochs) > 1 && s.host.stranded.touch(s.at, s.at): // it stays at an old block while it lacks an approved proposal (4.8)
 	case w.fees && len(voided) > maxUnchecked:
 		return "its payer has moved the money away"
 	case s.unfunded && p.Seq > 0 && !voted && s.host.awake(p.seen, s.at.Add(time.Second)):
