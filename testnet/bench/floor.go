@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/allegro-p2p/allegro/fastpay"
 )
 
 // Floor is the minimum cost of payments on a machine, measured without a real network of peers.
@@ -44,7 +46,7 @@ func MeasureFloor(ctx context.Context, cfg FloorConfig) (_ *Floor, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("floor: %w", err)
 	}
-	f := &Floor{Validators: cfg.Validators, Vault: cfg.Vault, RoundTrip: cfg.RoundTrip, Signatures: *signatures}
+	f := &Floor{Validators: cfg.Validators, Vault: p.rules.LaneKind() == fastpay.VaultLane, RoundTrip: cfg.RoundTrip, Signatures: *signatures}
 	dir, err := os.MkdirTemp(cfg.Dir, "floor-")
 	if err != nil {
 		return nil, fmt.Errorf("floor: %w", err)

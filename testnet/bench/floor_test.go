@@ -43,6 +43,7 @@ func TestFloor(t *testing.T) {
 		dir := t.TempDir()
 		f, err := MeasureFloor(t.Context(), FloorConfig{Validators: 4, Vault: vault, Dir: dir, For: 50 * time.Millisecond})
 		require.NoError(t, err)
+		require.Equal(t, vault, f.Vault)
 		for _, c := range []Cost{f.Signatures.Sign, f.Signatures.Recover, f.Signatures.Vote, f.Signatures.Check} {
 			require.Positive(t, c.Wall)
 		}
