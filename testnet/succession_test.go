@@ -4,12 +4,15 @@ package testnet_test
 
 import (
 	"context"
+	"errors"
 	"math/big"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
@@ -115,6 +118,56 @@ func TestApprovalsOutlastTheirLogs(t *testing.T) {
 		v.net.Heal()
 		book := v.Peer("grace").Validator.Successions()
 		require.Eventually(t, func() bool { return len(book.ApprovedBy(p.Hash())) == 3 }, time.Minute, time.Second)
+	})
+}
+
+// failingMemos is a node that returns no logs of approvals while failing is set.
+type failingMemos struct {
+	*tempo.Chain
+	failing *atomic.Bool
+}
+
+func (n failingMemos) Memos(ctx context.Context, token, account common.Address, from, to uint64) ([]tempo.Memo, error) {
+	if n.failing.Load() {
+		return nil, errors.New("logs are disabled")
+	}
+	return n.Chain.Memos(ctx, token, account, from, to)
+}
+
+// A validator that cannot apply approvals stops following the chain, although its node delivers blocks. Its health names the
+// cause: first the logs, and then the missing proposal.
+func TestHealthExplainsAWaitForApprovals(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		var failing atomic.Bool
+		v := startReady(t, ctx, 75, func(cfg *testnet.Config) {
+			quickEpochs(cfg)
+			cfg.EditValidator = func(name string, c *validator.Config) {
+				if name == "grace" {
+					c.Chain = failingMemos{c.Chain.(*tempo.Chain), &failing}
+				}
+			}
+		})
+		defer v.close(t)
+		grace := v.Peer("grace")
+		waitBlocks(t, ctx, grace, 3) // a failure of the first read would make it skip the earlier approvals
+		failing.Store(true)
+		v.cutOff("grace")
+		p := v.propose(t, "dave", uint64(time.Now().Unix())+600, func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+		awaitRemedy(t, ctx, grace, "chain", "check that the chain node returns logs")
+		require.Contains(t, conditionOf(t, grace, "chain").Text, "logs are disabled")
+
+		failing.Store(false)
+		awaitRemedy(t, ctx, grace, "chain", "connect this validator to one that has approved the proposal")
+		chain := conditionOf(t, grace, "chain")
+		require.Equal(t, health.Down, chain.Severity)
+		require.Contains(t, chain.Text, p.Hash().Hex())
+
+		v.net.Heal()
+		awaitRemedy(t, ctx, grace, "chain", "")
+		_, paused := grace.Validator.ChainPause()
+		require.False(t, paused)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/storekey"
@@ -29,6 +30,8 @@ type election struct {
 	seen      uint64            // the finalized block of the last update
 	signed    common.Hash       // the proposal for which this validator has signed a succession vote
 	scan      approvalScan      // of the blocks after read
+
+	failure atomic.Pointer[error] // the last error while follow retries, or nil; any goroutine may load it
 }
 
 // electionRecord is the stored form of an election.
@@ -90,6 +93,7 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 	if e.committee == (common.Hash{}) || u.Finalized.Time < last.Start() || u.Finalized.Number <= e.read {
 		return nil
 	}
+	defer e.failure.Store(nil)
 	for attempt := 1; ; attempt++ {
 		err := e.readTo(ctx, u)
 		switch {
@@ -108,6 +112,7 @@ func (e *election) follow(ctx context.Context, u *tempo.Update) error {
 			logger.Warnw("reading the operators' approvals failed: this validator votes on the state of an older block until it succeeds",
 				"block", u.Finalized.Number, "error", err)
 		}
+		e.failure.Store(&err)
 		if err := wake.Wait(ctx, e.book.Changed(), chainRetry); err != nil {
 			return err
 		}

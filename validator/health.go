@@ -65,6 +65,23 @@ func (v *Validator) judgeVoting(health.Severity) health.Finding {
 	return health.Good("no valid payments are waiting for this validator's vote")
 }
 
+// ChainPause reports whether this validator has stopped following the chain because it cannot apply the operators'
+// approvals (section 4.8). A [peer.Peer] uses the finding in the condition "chain".
+func (v *Validator) ChainPause() (finding health.Finding, paused bool) {
+	if v.election == nil {
+		return health.Finding{}, false
+	}
+	err := v.election.failure.Load()
+	if err == nil {
+		return health.Finding{}, false
+	}
+	remedy := "check that the chain node returns logs"
+	if errors.Is(*err, errNoProposal) {
+		remedy = "connect this validator to one that has approved the proposal"
+	}
+	return health.Bad(health.Down, remedy, "this validator reads no new blocks until it has applied the operators' approvals: %v", *err), true
+}
+
 // shortages returns the duties that this validator announces as unavailable. It omits temporary problems.
 func (v *Validator) shortages() (out []p2p.Lack) {
 	if v.judgeSigning(health.OK).Severity == health.Down || v.judgeVoting(health.OK).Severity == health.Down {

@@ -22,6 +22,11 @@ type monitor struct {
 	role Role
 }
 
+// pausingRole is a role that can stop following the chain although its node delivers blocks.
+type pausingRole interface {
+	ChainPause() (finding health.Finding, paused bool)
+}
+
 func (p *Peer) registerConditions(r Role) {
 	w := &monitor{p, r}
 	for _, c := range []struct {
@@ -73,6 +78,11 @@ func (w *monitor) chain(health.Severity) health.Finding {
 		return health.NoBlock(node, fmt.Sprintf("has reported no new block for %s and is not responding", age.Round(time.Second)))
 	}
 	found := health.Head(node, blockOf(newest.Block), age, w.blockTime())
+	if r, ok := w.role.(pausingRole); ok && found.Severity != health.OK {
+		if pause, paused := r.ChainPause(); paused {
+			return pause
+		}
+	}
 	if final, ahead := w.finalAhead(blockOf(newest.Block)); ahead && found.Severity == health.OK {
 		return health.Lagging(node, blockOf(newest.Block), final)
 	}
