@@ -44,6 +44,7 @@ type submission struct {
 	gas, tip uint64
 	accepted bool
 	starved  bool // the node has halved its gas limit
+	paused   bool // the validator cannot apply the approvals of a block (section 4.8)
 	payments []*payment
 	// unfunded means that the payer of a transaction in ordinary accounts has had neither the money nor any credit.
 	unfunded bool
@@ -63,6 +64,9 @@ func (w *world) recordSubmission(s *submission, tx *tx76.Transaction) {
 	p := s.payments[0]
 	if s.host.wallet != nil {
 		w.checkFeeCap(s, p)
+	}
+	if peer := s.boot.peer; peer != nil && peer.Validator != nil {
+		_, s.paused = peer.Validator.ChainPause()
 	}
 	s.unfunded = !w.inVault() && w.mostSince(w.funds(p.Sender), time.Now().Add(-w.headLag(s.host))) < p.debit() &&
 		!slices.ContainsFunc(w.payments.all, func(q *payment) bool { return q.Recipient == p.Sender && w.pendingAt(s.at.Add(-w.viewLag()))(q) })
@@ -191,7 +195,7 @@ func (w *world) transactionFault(s *submission) string {
 	}
 	switch voted := p.votes[slices.Index(p.epoch.members, s.host)] != nil; {
 	case !s.host.awake(s.at.Add(-w.viewLag()), s.at):
-	case len(w.epochs) > 1 && s.host.stranded.touch(s.at, s.at): // it stays at an old block while it lacks an approved proposal (4.8)
+	case s.paused && s.host.stranded.touch(s.at, s.at): // it reads balances at an old block
 	case w.fees && len(voided) > maxUnchecked:
 		return "its payer has moved the money away"
 	case s.unfunded && p.Seq > 0 && !voted && s.host.awake(p.seen, s.at.Add(time.Second)):
