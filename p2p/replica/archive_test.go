@@ -110,3 +110,27 @@ func TestRepairFindsFinalPaymentsForAnArchive(t *testing.T) {
 		require.NoError(t, r.Wait(ctx, func(b *fastpay.Board) bool { return b.Proved(missed.ID()) }))
 	})
 }
+
+// A partition has left each peer with two votes of a settled payment. Three form a QC.
+func TestCatchUpMergesTheVotesOfAnExecutedPayment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, shop := newWallet(w, fastpay.DefaultBoardLimits()), newWallet(w, fastpay.DefaultBoardLimits())
+		defer func() { require.NoError(t, errors.Join(source.store.Close(), shop.store.Close())) }()
+		tx := source.made(0, 0)
+		for i, peer := range []*wallet{source, shop} {
+			add(t, peer.Replica, tx)
+			require.NoError(t, peer.Update(func(b *fastpay.Board) {
+				require.NoError(t, errors.Join(b.AddBatch(w.batch(2*i, tx.ID())), b.AddBatch(w.batch(2*i+1, tx.ID()))))
+			}))
+			peer.block(tx)
+			peer.Read(func(b *fastpay.Board) {
+				require.Equal(t, fastpay.StageFinalized, b.Stage(tx.ID()))
+				require.False(t, b.Proved(tx.ID()))
+			})
+		}
+
+		require.NoError(t, shop.CatchUp(t.Context(), n, n.join("validator", w.key(0), serve(source.Replica))))
+		shop.Read(func(b *fastpay.Board) { require.True(t, b.Proved(tx.ID())) })
+	})
+}

@@ -101,9 +101,10 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 	return nil, fmt.Errorf("peer %s exceeded the limit on sync pages", peer.ID)
 }
 
-// outdated returns the payments for which the peer has more than this replica. A validator also fetches open payments
-// for which it does not hold its own vote, because its store may have been rolled back. The final payments that a full
-// Board lacks are returned separately, because it may have evicted them.
+// outdated returns the payments for which the peer may have more than this replica. That includes executed payments without
+// a QC, because a partition can leave each peer with a part of the votes. A validator also fetches open payments for which
+// it does not hold its own vote, because its store may have been rolled back. The final payments that a full Board lacks are
+// returned separately, because it may have evicted them.
 func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID, final []p2p.SyncName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,7 +113,7 @@ func (r *Replica) outdated(names []p2p.SyncName) (ids []fastpay.ID, final []p2p.
 		switch {
 		case !held && name.State&p2p.SyncFinal != 0 && r.board.Full():
 			final = append(final, name)
-		case !held, name.State&p2p.SyncCertified != 0 && !item.Proved():
+		case !held, !item.Proved() && (name.State&p2p.SyncCertified != 0 || item.Stage().Executed()):
 			ids = append(ids, name.ID)
 		case name.State&p2p.SyncFinal == 0 && !item.Final() && !r.votedFor(item):
 			ids = append(ids, name.ID)

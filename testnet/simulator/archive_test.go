@@ -3,7 +3,6 @@ package simulator
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -30,16 +29,9 @@ func (w *world) checkArchive() {
 	}
 }
 
-// settledAtValidators returns the settled payments whose QCs the honest validators hold. It omits validators that have never
-// had a seat, because an aggregator requests final payments only from members.
+// settledAtValidators returns the settled payments whose QCs the honest validators hold.
 func (w *world) settledAtValidators() (ids []fastpay.ID) {
-	validators := w.honest(p2p.RoleValidator)
-	w.locked(func() {
-		validators = slices.DeleteFunc(validators, func(h *host) bool {
-			return !slices.ContainsFunc(w.epochs, func(e *epoch) bool { return e.active && slices.Contains(e.members, h) })
-		})
-	})
-	for _, h := range validators {
+	for _, h := range w.honest(p2p.RoleValidator) {
 		w.use(h, func(_ context.Context, p *testnet.Peer) {
 			p.Replica.Read(func(b *fastpay.Board) {
 				b.Changes(0, func(i fastpay.Item) {
