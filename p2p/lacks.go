@@ -109,4 +109,9 @@ func decodeLacks(data []byte) (out []Lack) {
 func (m *MemberInfo) Votes() bool { return m.Reached() && !slices.Contains(m.Lacks, LackVotes) }
 
 // operational reports whether the validator is voting and can pay chain fees.
-func (m *MemberInfo) operational() bool { return m.Votes() && !slices.Contains(m.Lacks, LackFees) }
+func (m *MemberInfo) operational() bool { return m.Reached() && !refusesPayments(m.Lacks) }
+
+// refusesPayments reports whether a validator with these lacks gives no votes. It votes only for payments that it can settle.
+func refusesPayments(lacks []Lack) bool {
+	return slices.Contains(lacks, LackVotes) || slices.Contains(lacks, LackFees)
+}

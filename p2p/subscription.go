@@ -22,7 +22,7 @@ type subscription struct {
 	mu       sync.Mutex // guards the fields below
 	accounts map[common.Address]struct{}
 	list     []common.Address // accounts in the order added; append-only
-	relay    bool             // request all validators' votes, because no quorum is directly connected
+	relay    bool             // request all validators' votes, because those of the connected ones form no QC
 	sources  map[PeerID]*source
 
 	changed wake.Broadcast // notified when list or relay changes
@@ -112,12 +112,13 @@ func (n *Node) runSubscriptions(ctx context.Context) {
 	}
 }
 
-// reachesQuorum reports whether a quorum of validators is connected in every joined committee.
+// reachesQuorum reports whether the connected validators that accept payments form a quorum in every joined committee.
 func (n *Node) reachesQuorum() bool {
 	for _, r := range n.gossip.joined() {
 		weight := uint64(0)
 		for i := range r.committee.Len() {
-			if _, ok := n.roster.peerOf(r.committee.Key(i)); ok {
+			key := r.committee.Key(i)
+			if _, ok := n.roster.peerOf(key); ok && !refusesPayments(n.gossip.lacks.get(key)) {
 				weight += r.committee.Weight(i)
 			}
 		}

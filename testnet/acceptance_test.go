@@ -12,6 +12,8 @@ import (
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/testnet"
+	"github.com/allegro-p2p/allegro/validator"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
 
@@ -78,6 +80,52 @@ func TestPayeeAcceptsWithOneOfFourDown(t *testing.T) {
 		pay(t, ctx, alice, bob, 1)
 		require.True(t, acceptsWithin(t, bob, first, time.Second))
 	})
+}
+
+// The wallets cannot reach Grace, and Frank does not vote. Dave and Edgar relay her votes, so no wallet has to request them.
+func TestVotesAreRelayedPastAValidatorThatRefuses(t *testing.T) {
+	for lack, fault := range map[p2p.Lack]func(*validator.Config){
+		p2p.LackVotes: func(c *validator.Config) { c.Follower = stuckFollower{c.Chain} },
+		p2p.LackFees:  func(c *validator.Config) { c.Settlement.Budget = 1 },
+	} {
+		t.Run(string(lack), func(t *testing.T) {
+			forKinds(t, bothKinds, func(t *testing.T, ctx context.Context, kind func(*testnet.Config)) {
+				var faulty bool
+				s := startShops(t, ctx, func(cfg *testnet.Config) {
+					four(cfg)
+					kind(cfg)
+					editValidators(cfg, func(_ string, c *validator.Config) {
+						if faulty {
+							fault(c)
+						}
+					})
+				}, nil)
+				defer s.close(t)
+				alice, bob := s.Peer("alice"), s.Peer("bob")
+				waitStage(t, ctx, bob, pay(t, ctx, alice, bob, 1), fastpay.StageFinalized)
+				s.net.Partition([]string{"alice", "bob"}, []string{"grace"})
+				require.NoError(t, s.Peer("frank").Stop())
+				faulty = true
+				s.restart(t, "frank", s.disks["frank"])
+				for _, wallet := range []*testnet.Peer{alice, bob} {
+					_, err := wallet.Node.Await(ctx, s.Committee().ID(), func(p2p.Readiness) bool {
+						members := wallet.Node.Members(s.Committee().ID())
+						return slices.ContainsFunc(members, func(m p2p.MemberInfo) bool { return m.Reached() && slices.Contains(m.Lacks, lack) }) &&
+							slices.ContainsFunc(members, func(m p2p.MemberInfo) bool { return m.Name == "grace" && !m.Reached() })
+					})
+					require.NoError(t, err)
+				}
+
+				s.accepts.Store(false)
+				id := pay(t, ctx, alice, bob, 1)
+				require.True(t, acceptsWithin(t, bob, id, time.Minute))
+				waitStage(t, ctx, alice, id, fastpay.StageCertified)
+				for _, wallet := range []*testnet.Peer{alice, bob} {
+					require.Zero(t, metric(t, wallet, "allegro_sync_recovered_items_total", prometheus.Labels{"kind": "ids"}), wallet.Name)
+				}
+			})
+		})
+	}
 }
 
 // Grace's vote always arrives long after the quorum. go test -v prints the time from each QC to Bob's acceptance.
