@@ -11,9 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allegro-p2p/allegro/client"
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
+	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/tempo/devchain"
 	"github.com/allegro-p2p/allegro/testnet"
@@ -31,6 +34,16 @@ func quickEpochs(cfg *testnet.Config) {
 	cfg.BlockTime = time.Second
 	cfg.EditFile = func(f *netfile.File) {
 		f.Limits.MinSettleSeconds, f.Limits.DefaultLifeSeconds, f.Limits.MaxLifeSeconds = f.Chain.LeastSettleSeconds(), 20, 30
+	}
+}
+
+// rarePolls is like quickEpochs, but peers poll for a committee change as seldom as with the default limits.
+func rarePolls(cfg *testnet.Config) {
+	quickEpochs(cfg)
+	edit := cfg.EditFile
+	cfg.EditFile = func(f *netfile.File) {
+		edit(f)
+		f.Limits.MaxLifeSeconds = 140
 	}
 }
 
@@ -78,6 +91,92 @@ func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
 		qc, err := bob.Client.QC(last)
 		require.NoError(t, err)
 		require.Equal(t, p.Committee().ID(), qc.Committee().ID())
+	})
+}
+
+// Alice misses a committee change, and pays as soon as she is back. A payment that is signed without knowledge of the change
+// would be refused, and would block her account until it expires.
+func TestWalletPaysAtOnceAfterMissingACommitteeChange(t *testing.T) {
+	t.Parallel()
+	absences := map[string]func(t *testing.T, v *virtual) (end func()){
+		"stopped": func(t *testing.T, v *virtual) func() {
+			disk := v.crash(t, "alice")
+			return func() { v.restart(t, "alice", disk) }
+		},
+		"cut off": func(t *testing.T, v *virtual) func() {
+			v.cutOff("alice")
+			return func() {
+				v.net.Heal()
+				_, err := v.Peer("alice").Node.Await(t.Context(), v.Committee().ID(), p2p.Readiness.QuorumReachable)
+				require.NoError(t, err)
+			}
+		},
+	}
+	for absence, leave := range absences {
+		for name, afterStart := range map[string]time.Duration{"until shortly before the start": -12 * time.Second, "until after the start": time.Minute} {
+			t.Run(absence+" "+name, func(t *testing.T) {
+				inBubble(t, func(t *testing.T, ctx context.Context) {
+					v := startReady(t, ctx, 77, rarePolls)
+					defer v.close(t)
+					comeBack, start := leave(t, v), time.Now().Add(150*time.Second)
+					p := v.propose(t, "dave", uint64(start.Unix()), func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+					v.approve(t, ctx, p, v.validators()[:3])
+					time.Sleep(time.Until(start.Add(afterStart)))
+					comeBack()
+					payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
+				})
+			})
+		}
+	}
+}
+
+// slowStart is a follower whose node takes a second to answer for the first time.
+type slowStart struct{ client.Follower }
+
+func (f slowStart) Run(ctx context.Context, handle func(tempo.Update) error) error {
+	time.Sleep(time.Second)
+	return f.Follower.Run(ctx, handle)
+}
+
+// slowBook answers a request for a successor just before it times out.
+type slowBook struct{}
+
+func (slowBook) Successors(p2p.SuccessionRequest) p2p.SuccessionResponse {
+	time.Sleep(9 * time.Second)
+	return p2p.SuccessionResponse{}
+}
+
+// All peers have the succession two blocks after the start is final. The validator that is replaced answers slowly, and
+// Alice receives the choice before she knows the chain's time.
+func TestHandoverWaitsForNoPeer(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 78, func(cfg *testnet.Config) {
+			rarePolls(cfg)
+			cfg.EditClient = func(_ string, c *client.Config) { c.Follower = slowStart{c.Follower} }
+		})
+		defer v.close(t)
+		require.NoError(t, v.Peer("grace").Stop())
+		v.stranger(t, ctx, "grace", func(cfg *p2p.Config, _ *p2ptest.Recorder) {
+			key := v.signers["grace"].Key()
+			cfg.Role, cfg.ValidatorKey, cfg.SignHello, cfg.Successions = p2p.RoleValidator, key[:], v.signers["grace"].SignHello, slowBook{}
+		})
+		start := time.Now().Add(150 * time.Second)
+		withoutGrace := func(m []netfile.Member) []netfile.Member {
+			return slices.DeleteFunc(slices.Clone(m), func(m netfile.Member) bool { return m.Name == "grace" })
+		}
+		p := v.propose(t, "dave", uint64(start.Unix()), withoutGrace, nil)
+		v.approve(t, ctx, p, []*testnet.Peer{v.Peer("dave"), v.Peer("edgar"), v.Peer("frank")})
+		time.Sleep(time.Until(start) - 5*time.Second)
+		v.crash(t, "alice")
+		v.restart(t, "alice", vfs.NewCrashableMem())
+
+		dave := v.Peer("dave")
+		waitBoard(t, ctx, dave, "the start", func(b *fastpay.Board) bool { return b.Finalized().Time >= p.Committee().Start() })
+		waitBlocks(t, ctx, dave, 2)
+		for _, name := range []string{"dave", "edgar", "frank", "alice", "bob", "olivia"} {
+			require.NotEmpty(t, v.Peer(name).Node.Members(p.Committee().ID()), name)
+		}
 	})
 }
 

@@ -200,6 +200,9 @@ type Role interface {
 func (p *Peer) Run(ctx context.Context, r Role) error {
 	p.role = r
 	p.registerConditions(r)
+	// A wallet signs once it has caught up. Validators would refuse a payment that ignores a committee change, and the refused
+	// payment would block its account until it expires.
+	r.Replica().BeforeCatchUp(func(ctx context.Context, from p2p.PeerInfo) error { return p.fetchSuccessors(ctx, r, from) })
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return p.Health.Run(ctx) })
 	g.Go(func() error {
@@ -213,7 +216,7 @@ func (p *Peer) Run(ctx context.Context, r Role) error {
 	})
 	g.Go(func() error { return p.checkRecoveries(ctx, r) })
 	g.Go(func() error { return p.followEpochs(ctx, r) })
-	g.Go(func() error { return p.followSuccessions(ctx, r) })
+	g.Go(func() error { return p.followSuccessions(ctx, r, g) })
 	if err := g.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return err
 	}

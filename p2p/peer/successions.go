@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
@@ -80,37 +81,28 @@ func (p *Peer) exportSuccessions(all []*fastpay.Succession) (err error) {
 	return p.FS.Rename(path+".new", path)
 }
 
-// followSuccessions polls other peers for the next committee, and joins each new one.
-func (p *Peer) followSuccessions(ctx context.Context, r Role) error {
+// followSuccessions polls other peers for the next committee, and joins each new one. The polls run in g.
+func (p *Peer) followSuccessions(ctx context.Context, r Role, g *errgroup.Group) error {
+	var open sync.Map
 	jitter := p.Jitter("successions")
-	known, polled := len(p.Rules.Committees()), false
+	known, polled, share := len(p.Rules.Committees()), time.Now(), (1+jitter())/2
 	for {
-		changed := p.Successions.Changed()
+		changed, advanced := p.Successions.Changed(), r.Replica().Advanced() // the interval depends on both
 		if now := len(p.Rules.Committees()); now > known {
 			known = now
 			if err := p.joinNewest(r); err != nil {
 				return err
 			}
 		}
-		pause := handoverInterval
-		if polled {
-			pause = p.pollInterval(r)
-		}
-		timer := time.NewTimer(pause/2 + time.Duration(jitter()*float64(pause/2)))
 		select {
 		case <-changed:
-			timer.Stop()
-			continue
-		case <-timer.C:
+		case <-advanced:
+		case <-time.After(time.Duration(share*float64(p.pollInterval(r))) - time.Since(polled)):
+			p.startPolls(ctx, r, g, &open)
+			polled, share = time.Now(), (1+jitter())/2
 		case <-ctx.Done():
-			timer.Stop()
 			return ctx.Err()
 		}
-		some, err := p.pollSuccessors(ctx, r)
-		if err != nil {
-			return err
-		}
-		polled = polled || some
 	}
 }
 
@@ -123,7 +115,7 @@ func (p *Peer) joinNewest(r Role) error {
 	return r.Node().SetMembers(p.members())
 }
 
-// pollInterval returns the time until the next poll. It is short during a committee change. Otherwise it ensures that a
+// pollInterval returns the longest time between two polls. It is short during a committee change. Otherwise it ensures that a
 // wallet receives a chosen committee before it signs a payment that would outlive the current one.
 func (p *Peer) pollInterval(r Role) time.Duration {
 	if p.Successions.Eager() {
@@ -140,29 +132,51 @@ func (p *Peer) pollInterval(r Role) time.Duration {
 	return idle
 }
 
-// pollSuccessors polls random connected validators and aggregators, and reports whether there were any.
-func (p *Peer) pollSuccessors(ctx context.Context, r Role) (some bool, err error) {
-	peers := slices.DeleteFunc(r.Node().Peers(), func(i p2p.PeerInfo) bool { return i.State != p2p.PeerReady || i.Role == p2p.RoleClient })
-	some = len(peers) > 0
-	var g errgroup.Group
+// startPolls polls random connected validators and aggregators in g. It waits for none of them, because a slow one would then
+// delay a committee change. open holds the peers that have yet to answer, which are skipped.
+func (p *Peer) startPolls(ctx context.Context, r Role, g *errgroup.Group, open *sync.Map) {
+	peers := slices.DeleteFunc(r.Node().Peers(), func(i p2p.PeerInfo) bool {
+		_, busy := open.Load(i.ID)
+		return busy || i.State != p2p.PeerReady || i.Role == p2p.RoleClient
+	})
 	for range min(len(peers), pollPeers) {
 		at := int(p.Node.Jitter() * float64(len(peers)))
 		peer := peers[at]
 		peers = slices.Delete(peers, at, at+1)
+		open.Store(peer.ID, true)
 		g.Go(func() error {
-			req := p.Successions.Request()
-			resp, err := r.Node().Successors(ctx, peer.ID, req)
-			if err == nil {
-				err = p.Successions.Take(req, resp, peer.Member)
-			}
+			defer open.Delete(peer.ID)
+			err := p.fetchSuccessors(ctx, r, peer)
 			if errors.Is(err, succession.ErrStore) {
 				return err
 			}
-			if err != nil && ctx.Err() == nil && !errors.Is(err, p2p.ErrUnsupported) {
+			if err != nil && ctx.Err() == nil {
 				logger.Debugw("requesting the next committee", "peer", peer.ID, "error", err)
 			}
 			return nil
 		})
 	}
-	return some, g.Wait()
+}
+
+// fetchSuccessors fetches a peer's later committees, and its choice for the successor of the last one. It fails only if a
+// request or the store does. A peer whose answer is unusable can still supply payments.
+func (p *Peer) fetchSuccessors(ctx context.Context, r Role, from p2p.PeerInfo) error {
+	for {
+		req := p.Successions.Request()
+		resp, err := r.Node().Successors(ctx, from.ID, req)
+		if errors.Is(err, p2p.ErrUnsupported) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if err := p.Successions.Take(req, resp, from.Member); errors.Is(err, succession.ErrStore) {
+			return err
+		} else if err != nil {
+			logger.Debugw("invalid data on the next committee", "peer", from.ID, "error", err)
+		}
+		if p.Successions.Last().ID() == req.Committee {
+			return nil
+		}
+	}
 }

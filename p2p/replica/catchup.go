@@ -91,7 +91,10 @@ func (r *Replica) catchUpJoined(ctx context.Context, network Network, peer p2p.P
 		ctx, cancel = context.WithTimeout(ctx, nonValidatorTimeout)
 		defer cancel()
 	}
-	err := r.CatchUp(ctx, network, peer)
+	err := r.prepare(ctx, peer)
+	if err == nil {
+		err = r.CatchUp(ctx, network, peer)
+	}
 	if err != nil && ctx.Err() == nil {
 		logger.Debugw("catching up", "peer", peer.ID, "error", err)
 	}

@@ -14,6 +14,7 @@ import (
 // syncProgress is the state of the catch-up with a connected full peer.
 type syncProgress struct {
 	voteKey     ed25519.PublicKey // nil unless the peer is a validator
+	prepared    bool              // the function of [Replica.BeforeCatchUp] has succeeded since the peer joined
 	complete    bool              // the last catch-up succeeded
 	accounts    int               // number of this wallet's leading accounts that the catch-up covered
 	failed      bool              // the last catch-up failed or was skipped, so Behind does not wait for it
@@ -30,6 +31,26 @@ func (r *Replica) trackPeer(e p2p.PeerEvent) {
 	}
 }
 
+// BeforeCatchUp registers a function that must succeed each time that a full peer has joined, before the replica catches up
+// with that peer. Call it before [Replica.Run].
+func (r *Replica) BeforeCatchUp(f func(context.Context, p2p.PeerInfo) error) { r.beforeCatchUp = f }
+
+// prepare calls the function of [Replica.BeforeCatchUp] if a peer requires it.
+func (r *Replica) prepare(ctx context.Context, peer p2p.PeerInfo) error {
+	r.mu.Lock()
+	h := r.progress[peer.ID]
+	needed := h != nil && !h.prepared && r.beforeCatchUp != nil
+	r.mu.Unlock()
+	if !needed {
+		return nil
+	}
+	err := r.beforeCatchUp(ctx, peer)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	h.prepared = err == nil
+	return err
+}
+
 // syncEnded records whether a catch-up succeeded. A failed catch-up with a validator is retried, because a wallet does
 // not pay before it has synced with validators.
 func (r *Replica) syncEnded(peer p2p.PeerInfo, all bool) {
@@ -43,6 +64,15 @@ func (r *Replica) syncEnded(peer p2p.PeerInfo, all bool) {
 	r.changed.Notify()
 	if !all && h.voteKey != nil {
 		time.AfterFunc(repairInterval, func() { r.catchUpSoon(peer) })
+	}
+}
+
+// streamResumed records that a peer pushes updates to this wallet, but has omitted earlier ones.
+func (r *Replica) streamResumed(id p2p.PeerID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if h := r.progress[id]; h != nil {
+		*h = syncProgress{voteKey: h.voteKey, prepared: h.prepared}
 	}
 }
 

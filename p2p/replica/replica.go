@@ -96,6 +96,8 @@ type Replica struct {
 	started time.Time // start of this run
 	fresh   bool      // the Board was empty at the start
 
+	beforeCatchUp func(context.Context, p2p.PeerInfo) error // may be nil; constant once Run has started
+
 	mu       sync.Mutex // guards the fields below
 	board    *fastpay.Board
 	archive  Archive            // nil at a validator, and without a store

@@ -60,7 +60,8 @@ func (w Wallet) News(from p2p.PeerInfo, news p2p.News) {
 		w.streamEnded(from.ID)
 	}
 	if news.Missed > 0 || news.Begins {
-		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: from}) // fetches the updates that were not pushed
+		w.streamResumed(from.ID)
+		w.catchUpSoon(from) // fetches the updates that were not pushed
 	} else if w.cursors.countPushed(from.ID, len(news.Payments)) || news.Grown {
 		w.catchUpSoon(from)
 	}
