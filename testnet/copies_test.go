@@ -49,7 +49,7 @@ func TestTwoWalletsOfOneAccountDoNotConvictIt(t *testing.T) {
 		v.share("alice", "copy")
 		require.NoError(t, v.Add(ctx, "copy", p2p.RoleClient))
 		theirs := pay(t, ctx, v.Peer("copy"), bob, 2)
-		requireStage(t, ctx, alice, theirs, fastpay.StageCertified)
+		waitStage(t, ctx, alice, theirs, fastpay.StageCertified) // unlike Client.Wait, this requests nothing
 		refused := func() {
 			t.Helper()
 			_, err := v.Peer("alice").Client.Pay(ctx, orderOf(bob, 100))

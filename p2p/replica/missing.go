@@ -11,6 +11,7 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/internal/wake"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/time/rate"
 )
 
@@ -131,6 +132,27 @@ func (w *missingSet) done(e fetchRequest, found bool, now time.Time) bool {
 		n.notBefore = now.Add(n.backoff)
 	}
 	return len(n.ids) > 0
+}
+
+// signedVotes is a batch or an excerpt of one.
+type signedVotes interface {
+	CommitteeID() common.Hash
+	Signer() int
+	IDs() []fastpay.ID
+}
+
+// queueUnknown schedules a fetch of the payments that verified votes refer to and the Board lacks. The caller holds mu.
+func (r *Replica) queueUnknown(votes signedVotes) {
+	c, _ := r.cfg.Rules.Committee(votes.CommitteeID()) // verified votes have a known committee
+	for _, id := range votes.IDs() {
+		switch _, known := r.board.Tx(id); {
+		case known:
+		case r.missing.add(c, votes.Signer(), id):
+			r.missingAdded.Notify()
+		default:
+			r.metrics.overQuota.Inc()
+		}
+	}
 }
 
 // runMissing fetches the payments that votes refer to and gossip has not delivered. In a network with many clients,

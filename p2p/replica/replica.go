@@ -473,27 +473,12 @@ func (r *Replica) AddPayment(p fastpay.Payment) error {
 
 // GossipBatch implements [p2p.Sink]. It schedules a fetch of the unknown payments in the batch.
 func (r *Replica) GossipBatch(_ p2p.PeerID, batch *fastpay.Batch) error {
-	result, want := error(nil), false
+	result := error(nil)
 	err := r.Update(func(b *fastpay.Board) {
-		result = b.AddBatch(batch)
-		c, ok := b.Rules().Committee(batch.CommitteeID())
-		if result != nil || !ok {
-			return
-		}
-		for _, id := range batch.IDs() {
-			if _, known := b.Tx(id); known {
-				continue
-			}
-			if r.missing.add(c, batch.Signer(), id) {
-				want = true
-			} else {
-				r.metrics.overQuota.Inc()
-			}
+		if result = b.AddBatch(batch); result == nil {
+			r.queueUnknown(batch)
 		}
 	})
-	if want {
-		r.missingAdded.Notify()
-	}
 	return errors.Join(result, err)
 }
 

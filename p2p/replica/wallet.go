@@ -45,7 +45,9 @@ func (w Wallet) News(from p2p.PeerInfo, news p2p.News) {
 			_ = b.AddTx(tx) // already known, or the Board is too full for an uncertified payment
 		}
 		for _, votes := range news.Votes {
-			_ = b.AddExcerpt(votes)
+			if b.AddExcerpt(votes) == nil {
+				w.queueUnknown(votes) // outgoing payments are not pushed, and another wallet may have made this one
+			}
 		}
 		for i := range news.Refusals {
 			if refused := &news.Refusals[i]; refused.Tx != nil {
