@@ -123,8 +123,10 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 	}
 	defer func() { <-w.lock }()
 	if !c.guard.ready(o.From) {
-		if _, _, err := c.plan(ctx, w, o); err != nil && !errors.Is(err, fastpay.ErrLaneGap) {
-			return nil, err // no need to wait for the history if the order is invalid anyway
+		// An invalid order need not wait for the history. A temporary refusal may be due to a payment or a committee that the
+		// wallet has missed.
+		if _, _, err := c.plan(ctx, w, o); err != nil && (!errors.Is(err, fastpay.TemporaryUnavailable) || ctx.Err() != nil) {
+			return nil, err
 		}
 		if err := c.guard.awaitHistoryOf(ctx, o.From); err != nil {
 			return nil, err

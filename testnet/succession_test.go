@@ -37,13 +37,14 @@ func quickEpochs(cfg *testnet.Config) {
 	}
 }
 
-// rarePolls is like quickEpochs, but peers poll for a committee change as seldom as with the default limits.
+// rarePolls is like quickEpochs, but peers poll for a committee change as seldom as with the default limits. The first epoch
+// ends after three minutes.
 func rarePolls(cfg *testnet.Config) {
 	quickEpochs(cfg)
 	edit := cfg.EditFile
 	cfg.EditFile = func(f *netfile.File) {
 		edit(f)
-		f.Limits.MaxLifeSeconds = 140
+		f.Limits.MaxLifeSeconds, f.Committees[0].End = 140, uint64(time.Now().Unix())+180
 	}
 }
 
@@ -112,9 +113,10 @@ func TestWalletPaysAtOnceAfterMissingACommitteeChange(t *testing.T) {
 			}
 		},
 	}
+	returns := map[string]time.Duration{"before the start": -12 * time.Second, "after the start": 5 * time.Second, "after the old epoch's end": time.Minute}
 	for absence, leave := range absences {
-		for name, afterStart := range map[string]time.Duration{"until shortly before the start": -12 * time.Second, "until after the start": time.Minute} {
-			t.Run(absence+" "+name, func(t *testing.T) {
+		for name, afterStart := range returns {
+			t.Run(absence+" until "+name, func(t *testing.T) {
 				inBubble(t, func(t *testing.T, ctx context.Context) {
 					v := startReady(t, ctx, 77, rarePolls)
 					defer v.close(t)
