@@ -222,21 +222,7 @@ func partition(w *world, e event, d dice) {
 			rest, sides[1] = append(rest, w.host(name)), append(sides[1], name)
 		}
 	}
-	apply := func(sides [][]string) {
-		w.locked(func() {
-			w.partitions[e.number] = sides
-			w.links.Heal()
-			for _, sides := range w.partitions {
-				w.links.Partition(sides...)
-			}
-		})
-	}
 	w.log("%v are cut off", sides[0])
-	separate := func() {
-		apply(sides)
-		w.sleep(e.length)
-		apply(nil)
-	}
 	var stranded []*host
 	w.locked(func() {
 		for _, ep := range w.epochs {
@@ -246,7 +232,44 @@ func partition(w *world, e event, d dice) {
 			}
 		}
 	})
-	w.during(func() { w.impair(separate, cut...) }, stranded, func(h *host) *spans { return &h.stranded })
+	w.during(func() { w.impair(func() { w.separate(e, sides) }, cut...) }, stranded, func(h *host) *spans { return &h.stranded })
+}
+
+// separate drops the packets between some groups of hosts for the length of an event.
+func (w *world) separate(e event, sides [][]string) {
+	apply := func(sides [][]string) {
+		w.locked(func() {
+			w.partitions[e.number] = sides
+			w.links.Heal()
+			for _, sides := range w.partitions {
+				w.links.Partition(sides...)
+			}
+		})
+	}
+	apply(sides)
+	w.sleep(e.length)
+	apply(nil)
+}
+
+var brokenLinksKind = kind{name: "broken links", run: brokenLinks}
+
+// addBrokenLinks adds up to three such events. The seed's number selects the runs, so that other draws are not affected.
+func (p *plan) addBrokenLinks() {
+	if d := newDice(p.seed, 7); p.seed%17 == 8 && len(p.events) > 0 && len(p.weights) > 2 {
+		for range between(d, 1, 3) {
+			at, length := between(d, 0, p.length/2).Truncate(time.Millisecond), between[time.Duration](d, 10, 60)*time.Second
+			p.events = append(p.events, event{number: len(p.events), kind: &brokenLinksKind, target: pick(d, p.peers()...), at: at, length: length})
+		}
+	}
+}
+
+// brokenLinks separates a host from some validators, but not from all. Unlike in a partition, other peers reach both sides.
+func brokenLinks(w *world, e event, d dice) {
+	others := slices.DeleteFunc(w.validators(), func(name string) bool { return name == e.target })
+	d.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	others = others[:between(d, 1, len(others)-1)]
+	w.log("%s cannot reach %v", e.target, others)
+	w.impair(func() { w.separate(e, [][]string{{e.target}, others}) }, w.host(e.target))
 }
 
 // badLink delays and loses the packets of one host.

@@ -147,6 +147,7 @@ func newPlan(seed uint64) plan {
 	p.addOperation()
 	p.addAbsentPayer()
 	p.addOtherNode()
+	p.addBrokenLinks()
 	if p.board = fastpay.DefaultBoardLimits(); p.evicts() {
 		p.board.Settled = pick(d, 0, 2, 8)
 	}

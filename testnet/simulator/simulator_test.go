@@ -142,7 +142,7 @@ type totals struct {
 // newTotals lists everything that runs should reach, so that the report shows what they have missed.
 func newTotals() *totals {
 	t := &totals{counts: make(map[string]int)}
-	for _, k := range slices.Concat(kinds, operationKinds, otherNodeKinds, []kind{abuseKind, hastyKind, absentPayerKind}) {
+	for _, k := range slices.Concat(kinds, operationKinds, otherNodeKinds, []kind{abuseKind, hastyKind, absentPayerKind, brokenLinksKind}) {
 		t.counts["event: "+k.name] = 0
 	}
 	for _, a := range actions {
