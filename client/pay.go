@@ -49,7 +49,7 @@ var ErrUnknownAccount = walletapi.ErrUnknownAccount
 //
 // The first payment of a run waits until a quorum of validators has reported what the accounts have signed so far,
 // because the store may be an outdated copy, and follows those that are still pending. [ErrRival] means that another
-// wallet pays from the account.
+// wallet pays from the account. The same wait makes the client receive any committee change that it has missed.
 //
 // If the network has fees, the account is debited the amount plus the fee, which is at most [Config.MaxFee].
 //

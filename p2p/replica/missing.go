@@ -143,7 +143,10 @@ type signedVotes interface {
 
 // queueUnknown schedules a fetch of the payments that verified votes refer to and the Board lacks. The caller holds mu.
 func (r *Replica) queueUnknown(votes signedVotes) {
-	c, _ := r.cfg.Rules.Committee(votes.CommitteeID()) // verified votes have a known committee
+	c, ok := r.cfg.Rules.Committee(votes.CommitteeID())
+	if !ok {
+		return
+	}
 	for _, id := range votes.IDs() {
 		switch _, known := r.board.Tx(id); {
 		case known:
