@@ -102,7 +102,8 @@ func TestVotesAreRelayedPastAValidatorThatRefuses(t *testing.T) {
 				}, nil)
 				defer s.close(t)
 				alice, bob := s.Peer("alice"), s.Peer("bob")
-				waitStage(t, ctx, bob, pay(t, ctx, alice, bob, 1), fastpay.StageFinalized)
+				waitStage(t, ctx, s.Peer("frank"), pay(t, ctx, alice, bob, 1), fastpay.StageFinalized)
+				waitBlocks(t, ctx, s.Peer("frank"), 2) // he recognizes a stuck node by the blocks that he has stored
 				s.net.Partition([]string{"alice", "bob"}, []string{"grace"})
 				require.NoError(t, s.Peer("frank").Stop())
 				faulty = true

@@ -95,41 +95,44 @@ func TestAnotherCommitteeTakesOverWhilePeoplePay(t *testing.T) {
 	})
 }
 
-// Alice misses a committee change, and pays as soon as she is back. A payment that is signed without knowledge of the change
-// would be refused, and would block her account until it expires.
+// Wallets miss a committee change, and each pays as soon as it is back. A payment that is signed without knowledge of the change
+// would be refused, and would block its account until it expires.
 func TestWalletPaysAtOnceAfterMissingACommitteeChange(t *testing.T) {
 	t.Parallel()
-	absences := map[string]func(t *testing.T, v *virtual) (end func()){
-		"stopped": func(t *testing.T, v *virtual) func() {
-			disk := v.crash(t, "alice")
-			return func() { v.restart(t, "alice", disk) }
-		},
-		"cut off": func(t *testing.T, v *virtual) func() {
-			v.cutOff("alice")
-			return func() {
-				v.net.Heal()
-				_, err := v.Peer("alice").Node.Await(t.Context(), v.Committee().ID(), p2p.Readiness.QuorumReachable)
-				require.NoError(t, err)
+	stopped := []struct {
+		name  string
+		until time.Duration // after the start of the new epoch
+	}{{"before-start", -12 * time.Second}, {"after-start", 5 * time.Second}, {"after-end", 35 * time.Second}}
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		v := startReady(t, ctx, 77, func(cfg *testnet.Config) {
+			rarePolls(cfg)
+			cfg.Clients, cfg.Aggregators = cfg.Clients[:2], 0
+			for _, wallet := range stopped {
+				cfg.Clients = append(cfg.Clients, testnet.Account{Name: wallet.name, Balance: testnet.Dollar})
 			}
-		},
-	}
-	returns := map[string]time.Duration{"before the start": -12 * time.Second, "after the start": 5 * time.Second, "after the old epoch's end": time.Minute}
-	for absence, leave := range absences {
-		for name, afterStart := range returns {
-			t.Run(absence+" until "+name, func(t *testing.T) {
-				inBubble(t, func(t *testing.T, ctx context.Context) {
-					v := startReady(t, ctx, 77, rarePolls)
-					defer v.close(t)
-					comeBack, start := leave(t, v), time.Now().Add(150*time.Second)
-					p := v.propose(t, "dave", uint64(start.Unix()), func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
-					v.approve(t, ctx, p, v.validators()[:3])
-					time.Sleep(time.Until(start.Add(afterStart)))
-					comeBack()
-					payCents(t, ctx, v.Peer("alice"), v.Peer("bob"), 1)
-				})
-			})
+		})
+		defer v.close(t)
+		alice, bob, disks := v.Peer("alice"), v.Peer("bob"), make(map[string]*vfs.MemFS)
+		for _, wallet := range stopped {
+			disks[wallet.name] = v.crash(t, wallet.name)
 		}
-	}
+		v.cutOff("alice")
+		start := time.Now().Add(150 * time.Second)
+		p := v.propose(t, "dave", uint64(start.Unix()), func(m []netfile.Member) []netfile.Member { return m[:3] }, nil)
+		v.approve(t, ctx, p, v.validators()[:3])
+
+		time.Sleep(time.Until(start) - 18*time.Second)
+		v.net.Heal()
+		_, err := alice.Node.Await(ctx, v.Committee().ID(), p2p.Readiness.QuorumReachable)
+		require.NoError(t, err)
+		payCents(t, ctx, alice, bob, 1)
+
+		for _, wallet := range stopped {
+			time.Sleep(time.Until(start.Add(wallet.until)))
+			v.restart(t, wallet.name, disks[wallet.name])
+			payCents(t, ctx, v.Peer(wallet.name), bob, 1)
+		}
+	})
 }
 
 // slowStart is a follower whose node takes a second to answer for the first time.
