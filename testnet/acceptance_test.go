@@ -37,7 +37,7 @@ func TestPayeeThatAloneHasTheQCMayGoOffline(t *testing.T) {
 		s.crash(t, "frank")
 		s.crash(t, "alice")
 		deciding := s.forgeVote(t, ctx, s.Committee(), tx, "grace")
-		s.impostor(t, ctx, "grace", func(r *p2ptest.Recorder) {
+		s.impostor(t, ctx, "grace", func(_ *p2p.Config, r *p2ptest.Recorder) {
 			r.SubmitBy(func(context.Context, p2p.PeerID, []fastpay.Payment) []p2p.SubmitResult {
 				return []p2p.SubmitResult{{Certificate: deciding}}
 			})

@@ -18,14 +18,14 @@ import (
 )
 
 // impostor replaces a validator with a node that has its keys and that the test controls.
-func (v *virtual) impostor(t *testing.T, ctx context.Context, name string, change func(*p2ptest.Recorder)) *stranger {
+func (v *virtual) impostor(t *testing.T, ctx context.Context, name string, change func(*p2p.Config, *p2ptest.Recorder)) *stranger {
 	t.Helper()
 	require.NoError(t, v.Peer(name).Stop())
 	return v.stranger(t, ctx, name, func(cfg *p2p.Config, r *p2ptest.Recorder) {
 		key := v.signers[name].Key()
 		cfg.Role, cfg.ValidatorKey, cfg.SignHello = p2p.RoleValidator, key[:], v.signers[name].SignHello
 		if change != nil {
-			change(r)
+			change(cfg, r)
 		}
 	})
 }
@@ -55,7 +55,7 @@ func TestOneDishonestMemberStopsNothing(t *testing.T) {
 		alice, bob := v.Peer("alice"), v.Peer("bob")
 		first := qc(t, bob, payCents(t, ctx, alice, bob, 1))
 		var page atomic.Uint64
-		grace := v.impostor(t, ctx, "grace", func(r *p2ptest.Recorder) {
+		grace := v.impostor(t, ctx, "grace", func(_ *p2p.Config, r *p2ptest.Recorder) {
 			r.SubmitBy(func(ctx context.Context, _ p2p.PeerID, items []fastpay.Payment) []p2p.SubmitResult {
 				<-ctx.Done()
 				return nil

@@ -278,7 +278,7 @@ func (w *recorder) attacked(t *testing.T) {
 		k.await(t)
 
 		k = w.begin(t, lying, peers...)
-		grace := v.impostor(t, ctx, "grace", func(r *p2ptest.Recorder) {
+		grace := v.impostor(t, ctx, "grace", func(_ *p2p.Config, r *p2ptest.Recorder) {
 			other := mallory.sign(t, mallory.envelope(bob.Client.Address(), 2))
 			r.SyncBy(func(_ context.Context, _ p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
 				if req.Kind == p2p.SyncDigests {

@@ -100,7 +100,7 @@ func TestSilentValidatorDoesNotHoldUpAChainOfPayments(t *testing.T) {
 			cfg.EditClient = func(_ string, c *client.Config) { c.Policy = acceptance.Policy{{At: fastpay.StageCertified}} }
 		})
 		defer v.close(t)
-		v.impostor(t, ctx, "grace", func(r *p2ptest.Recorder) {
+		v.impostor(t, ctx, "grace", func(_ *p2p.Config, r *p2ptest.Recorder) {
 			r.SyncBy(func(ctx context.Context, _ p2p.PeerID, _ p2p.SyncRequest) (p2p.SyncResponse, error) {
 				<-ctx.Done()
 				return p2p.SyncResponse{}, ctx.Err()

@@ -161,11 +161,7 @@ func TestHandoverWaitsForNoPeer(t *testing.T) {
 			cfg.EditClient = func(_ string, c *client.Config) { c.Follower = slowStart{c.Follower} }
 		})
 		defer v.close(t)
-		require.NoError(t, v.Peer("grace").Stop())
-		v.stranger(t, ctx, "grace", func(cfg *p2p.Config, _ *p2ptest.Recorder) {
-			key := v.signers["grace"].Key()
-			cfg.Role, cfg.ValidatorKey, cfg.SignHello, cfg.Successions = p2p.RoleValidator, key[:], v.signers["grace"].SignHello, slowBook{}
-		})
+		v.impostor(t, ctx, "grace", func(cfg *p2p.Config, _ *p2ptest.Recorder) { cfg.Successions = slowBook{} })
 		start := time.Now().Add(150 * time.Second)
 		withoutGrace := func(m []netfile.Member) []netfile.Member {
 			return slices.DeleteFunc(slices.Clone(m), func(m netfile.Member) bool { return m.Name == "grace" })

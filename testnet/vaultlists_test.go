@@ -12,7 +12,6 @@ import (
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
-	"github.com/allegro-p2p/allegro/p2p/p2ptest"
 	"github.com/allegro-p2p/allegro/tempo"
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/allegro-p2p/allegro/validator"
@@ -224,7 +223,7 @@ func TestVaultSettlesTheDependenciesOfAQC(t *testing.T) {
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 73, func(cfg *testnet.Config) { inVault(cfg); four(cfg) })
 		defer v.close(t)
-		grace := v.impostor(t, ctx, "grace", func(*p2ptest.Recorder) {})
+		grace := v.impostor(t, ctx, "grace", nil)
 		alice, bob := v.manualPayer(t, "alice"), v.manualPayer(t, "bob")
 		below := alice.sign(t, alice.envelope(common.Address{1}, 1))
 		conflicting := alice.sign(t, alice.envelope(common.Address{2}, 15))
