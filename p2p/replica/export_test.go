@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/allegro-p2p/allegro/fastpay"
+	"github.com/allegro-p2p/allegro/p2p"
 )
 
 // TablePrefixes flushes the store, and returns the first bytes of each table's lowest and highest key.
@@ -39,3 +40,6 @@ func (r *Replica) UnwrittenEvictions() int {
 func (s *Store) CompactFully(ctx context.Context) error {
 	return s.db.Compact(ctx, []byte{0}, []byte{0xff}, false)
 }
+
+// TrackPeer is the first half of [Replica.PeerEvent], which does not schedule a catch-up yet.
+func (r *Replica) TrackPeer(e p2p.PeerEvent) { r.trackPeer(e) }

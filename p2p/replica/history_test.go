@@ -491,6 +491,26 @@ func TestReturningPeerIsBehind(t *testing.T) {
 	})
 }
 
+// A validator reconnects just before the catch-up of its previous connection ends.
+func TestOutdatedCatchUpDoesNotCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		r := w.replica(nil)
+		defer running(t, r, n)()
+		joined := p2p.PeerEvent{Joined: true, Peer: n.join("validator", w.key(0), serve(w.replica(nil)))}
+		r.PeerEvent(joined)
+		synctest.Wait()
+		r.TrackPeer(joined)
+		time.Sleep(2 * roundTrip)
+		require.Len(t, n.requests(""), 1)
+		require.False(t, r.Heard(false))
+
+		r.PeerEvent(joined)
+		require.NoError(t, r.AwaitMembers(t.Context(), false))
+		require.Len(t, n.requests(""), 2)
+	})
+}
+
 func TestWalletListsAStrangersPaymentOnceItHasAVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

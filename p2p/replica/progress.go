@@ -15,6 +15,7 @@ import (
 type syncProgress struct {
 	voteKey     ed25519.PublicKey // nil unless the peer is a validator
 	prepared    bool              // the function of [Replica.BeforeCatchUp] has succeeded since the peer joined
+	begun       bool              // a catch-up has begun since the peer joined or omitted updates
 	complete    bool              // the last catch-up succeeded
 	accounts    int               // number of this wallet's leading accounts that the catch-up covered
 	failed      bool              // the last catch-up failed or was skipped, so Behind does not wait for it
@@ -35,10 +36,13 @@ func (r *Replica) trackPeer(e p2p.PeerEvent) {
 // with that peer. Call it before [Replica.Run].
 func (r *Replica) BeforeCatchUp(f func(context.Context, p2p.PeerInfo) error) { r.beforeCatchUp = f }
 
-// prepare calls the function of [Replica.BeforeCatchUp] if a peer requires it.
+// prepare records the start of a catch-up, and calls the function of [Replica.BeforeCatchUp] if the peer requires it.
 func (r *Replica) prepare(ctx context.Context, peer p2p.PeerInfo) error {
 	r.mu.Lock()
 	h := r.progress[peer.ID]
+	if h != nil {
+		h.begun = true
+	}
 	needed := h != nil && !h.prepared && r.beforeCatchUp != nil
 	r.mu.Unlock()
 	if !needed {
@@ -57,7 +61,7 @@ func (r *Replica) syncEnded(peer p2p.PeerInfo, all bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h := r.progress[peer.ID]
-	if h == nil {
+	if h == nil || all && !h.begun { // the peer has left, or the catch-up is outdated and another one follows
 		return
 	}
 	h.complete, h.failed = all, !all
