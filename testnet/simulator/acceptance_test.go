@@ -35,7 +35,8 @@ func (w *world) checkAcceptance(h *host, p *payment, stage fastpay.Stage, at tim
 }
 
 // wasOvertaken reports whether a wallet has accepted a payment's successor first, although it held both QCs and the
-// successor was executed, or although it had only just started and could have fetched the final payment.
+// successor was executed, or although it had only just started and could have fetched the final payment. A wallet whose node
+// has failed waits only 30 s for the chain's result of a predecessor.
 func (w *world) wasOvertaken(h *host, p *payment) bool {
 	started := h.boot().from
 	return h.rolledBack.IsZero() && slices.ContainsFunc(w.payments.bySender[p.Sender], func(next *payment) bool {
@@ -44,7 +45,10 @@ func (w *world) wasOvertaken(h *host, p *payment) bool {
 		}
 		missed := !w.pendingAt(started.Add(-w.viewLag()))(p) && next.ordered.After(started) && next.ordered.Sub(started) < 20*time.Second &&
 			!slices.ContainsFunc(p.epoch.members, mayLack)
-		return next.Prev == p.id && next.Recipient == p.Recipient && (missed || next.accepted.IsZero() && isBefore(h.boot().proved[p], next.ordered))
+		timedOut := w.hasNodeFaults(h.name) && !h.awake(next.ordered, next.ordered) &&
+			isBefore(h.boot().proved[next], next.ordered.Add(time.Millisecond-30*time.Second))
+		return next.Prev == p.id && next.Recipient == p.Recipient && !timedOut &&
+			(missed || next.accepted.IsZero() && isBefore(h.boot().proved[p], next.ordered))
 	})
 }
 
