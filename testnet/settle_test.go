@@ -50,13 +50,13 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 	})
 }
 
-// On a chain that keeps no order, each payment is submitted after its dependencies have executed, so no child executes
-// before its parents (I8).
+// On a chain that keeps no order, each payment is submitted as soon as its dependencies have executed, so no child executes
+// before its parents (I8). The blocks are as fast as Tempo's.
 func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
 		v := startReady(t, ctx, 32, func(cfg *testnet.Config) {
-			cfg.Clients, cfg.Aggregators = testnet.SceneAccounts(3), 0
+			cfg.Clients, cfg.Aggregators, cfg.BlockTime = testnet.SceneAccounts(3), 0, 550*time.Millisecond
 			cfg.EditFile = func(f *netfile.File) { f.Chain.FIFO = false }
 		})
 		defer v.close(t)
@@ -72,7 +72,7 @@ func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 			findStage(t, ctx, last, id, fastpay.StageFinalized)
 			blocks = append(blocks, outcome(t, last, id))
 		}
-		require.IsIncreasing(t, blocks)
+		require.Equal(t, []uint64{blocks[0], blocks[0] + 1, blocks[0] + 2}, blocks)
 		v.requireBalances(t, ctx, last, map[string]uint64{clients[0].Name: 5 * testnet.Dollar, last.Name: 15 * testnet.Dollar})
 	})
 }

@@ -154,7 +154,7 @@ func (d *direct) gather(payments []*unsettled) []*attempt {
 				group, below = append(group, h), []*attempt{h}
 			}
 			if held[u.tx.ID()] == nil {
-				u.retry = d.cfg.Now().Add(settleInterval) // it waits for a receipt, and so do the payments that depend on it
+				d.awaitReceipt(u, d.cfg.Now().Add(settleInterval))
 				d.awaitRead(b, u, dependencies...)
 			}
 		}

@@ -89,6 +89,37 @@ func TestParentIsFollowedToo(t *testing.T) {
 	require.Len(t, s.node.took(), 1)
 }
 
+// The fixture's clock stands still, so no timer causes these submissions.
+func TestPaymentIsSentWhenItsCreditIsExecuted(t *testing.T) {
+	s := newSettling(t)
+	s.cfg.InOrder = false
+	other, credit := s.tx(2, 0, ""), s.credit(0, 1)
+	child := s.tx(1, 0, "", credit.ID())
+	env := s.tx(1, 1, "").Envelope()
+	env.Prev = child.ID()
+	successor, err := s.cfg.Rules.SignTx(env, s.key("payer", 1))
+	require.NoError(t, err)
+	s.certify(other, credit, child, successor)
+	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
+		b.Pin(successor) // the payer's balance is then not checked
+		for _, tx := range []*fastpay.Tx{other, credit, child} {
+			b.NoteNonce(tx.Lane(), 0, at(1))
+		}
+	}))
+	s.settle(t.Context(), s.follow())
+	require.Equal(t, []uint64{0, 0}, s.node.took())
+
+	execute := func(tx *fastpay.Tx, height uint64) {
+		s.cfg.Replica.Advance(fastpay.ChainView{Latest: at(height), Finalized: at(1), Outcomes: []tx76.Outcome{outcomeOf(s.committee, tx, height)}}, s.now)
+		s.settle(t.Context(), s.follow())
+	}
+	execute(other, 2)
+	require.Empty(t, s.node.took())
+	execute(credit, 3)
+	require.Equal(t, []uint64{0, 1}, s.node.took())
+	require.Empty(t, s.uncredited)
+}
+
 // A payment that the node refuses for its price is resubmitted until the node accepts it, and the health condition
 // reports that.
 func TestOutbidPaymentsGoAgain(t *testing.T) {

@@ -36,7 +36,10 @@ func (s *Settler) follow() (fresh []fastpay.ID) {
 		s.admission.follow(b)
 		current = s.admission.status().load
 	})
-	s.noteProgress(s.closeAll(ended), current.included)
+	if executed := s.closeAll(ended); len(executed) > 0 {
+		s.noteProgress(executed, current.included)
+		resumed = append(resumed, s.resumeUncredited()...)
+	}
 	if s.kind.sharesLimit {
 		s.load = current
 	}
@@ -78,6 +81,7 @@ func (s *Settler) closeAll(ended []endedPayment) (executed []uint64) {
 		if u := s.open[id]; u != nil {
 			s.dequeue(u)
 			delete(s.open, id)
+			delete(s.uncredited, u)
 			if p.stage.Executed() {
 				executed = append(executed, u.order)
 			}

@@ -205,11 +205,31 @@ func (s *Settler) backOff(u *unsettled, failure *attempt) {
 	s.postpone(u, s.cfg.Now().Add(wait), failure)
 }
 
+// awaitReceipt postpones a payment that may need a pending credit. The next block that executes any payment ends the wait
+// early.
+func (s *Settler) awaitReceipt(u *unsettled, until time.Time) {
+	s.postpone(u, until, nil)
+	s.uncredited[u] = true
+}
+
+// resumeUncredited ends the postponement of the payments that wait for a receipt, and returns them.
+func (s *Settler) resumeUncredited() (resumed []fastpay.ID) {
+	for u := range s.uncredited {
+		u.retry, resumed = time.Time{}, append(resumed, u.tx.ID())
+	}
+	clear(s.uncredited)
+	return resumed
+}
+
 // waitFor postpones a payment until the next attempt at blocker, a dependency, and reports the same failure.
 func (s *Settler) waitFor(u, blocker *unsettled) {
 	now := s.cfg.Now()
 	if !blocker.retry.After(now) {
 		s.postpone(u, now.Add(s.cfg.BlockTime), nil)
+		return
+	}
+	if s.uncredited[blocker] {
+		s.awaitReceipt(u, blocker.retry)
 		return
 	}
 	u.backoff = max(u.backoff, blocker.backoff)
@@ -221,6 +241,7 @@ func (s *Settler) waitFor(u, blocker *unsettled) {
 
 func (s *Settler) postpone(u *unsettled, until time.Time, failure *attempt) {
 	u.retry, u.failure = until, failure
+	delete(s.uncredited, u)
 	if u.backoff >= waiveAfter {
 		s.admission.waive(u.tx.ID())
 	}

@@ -41,12 +41,13 @@ type Settler struct {
 	headSeen time.Time
 	load     load // zero without [kind.sharesLimit]
 
-	open     map[fastpay.ID]*unsettled
-	count    uint64                                // the last order or rank that was assigned
-	timers   map[int64][]*unsettled                // timers, by second
-	awaited  map[fastpay.ID]fastpay.ID             // see [Settler.awaitRead]
-	queue    *btreemap.BTreeMap[place, *unsettled] // the payments that this validator should submit
-	resumeAt time.Time                             // nothing is submitted before this time
+	open       map[fastpay.ID]*unsettled
+	count      uint64                                // the last order or rank that was assigned
+	timers     map[int64][]*unsettled                // timers, by second
+	awaited    map[fastpay.ID]fastpay.ID             // see [Settler.awaitRead]
+	uncredited map[*unsettled]bool                   // see [Settler.awaitReceipt]
+	queue      *btreemap.BTreeMap[place, *unsettled] // the payments that this validator should submit
+	resumeAt   time.Time                             // nothing is submitted before this time
 
 	roster     map[common.Hash][]int // signer indexes of the available validators, by committee
 	rosterRead time.Time
@@ -87,7 +88,7 @@ func New(cfg Config) (s *Settler, err error) {
 	s = &Settler{
 		cfg: cfg, kind: kindOf(cfg.Rules.LaneKind()), metrics: newMetrics(cfg.Registerer),
 		open: make(map[fastpay.ID]*unsettled), timers: make(map[int64][]*unsettled), awaited: make(map[fastpay.ID]fastpay.ID),
-		loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int), queue: newQueue(),
+		uncredited: make(map[*unsettled]bool), loggedFailures: make(map[string]bool), roster: make(map[common.Hash][]int), queue: newQueue(),
 	}
 	s.sponsor = &sponsor{cfg: &s.cfg, metrics: s.metrics, address: crypto.PubkeyToAddress(cfg.Sponsor.PublicKey)}
 	if s.submissions, err = newSubmissions(); err != nil {

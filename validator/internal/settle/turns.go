@@ -80,9 +80,6 @@ func (s *Settler) slack(u *unsettled) time.Duration {
 // A validator must not keep its turns by settling a few old payments in each block. A block therefore extends no turn
 // if it executes little, and its oldest quarter does not count.
 func (s *Settler) noteProgress(executed []uint64, gas uint64) {
-	if len(executed) == 0 {
-		return
-	}
 	s.lastBlock = s.mark()
 	if s.load.gas > vaultlist.DefaultMaxGas && gas >= minProgressGas {
 		slices.Sort(executed)
