@@ -93,6 +93,17 @@ const (
 type deferral struct {
 	since    time.Time
 	obstacle obstacle
+	executed bool
+}
+
+// defersExecuted reports whether an executed payment waits for a predecessor.
+func (b *Book) defersExecuted() bool {
+	for _, d := range b.outOfOrder {
+		if d.executed {
+			return true
+		}
+	}
+	return false
 }
 
 // overdueSlots returns the highest slot of each lane whose payment has waited for orderingWait. The waits of all lower slots
@@ -122,7 +133,8 @@ func (b *Book) deferOutOfOrder(
 		}
 		id, lane := c.tx.ID(), c.tx.LaneID()
 		found := max(lanes[lane], b.obstacleBelow(board, c.tx, scanned, behind))
-		if found == noObstacle || found == missingVotes && !board.Stage(id).Executed() {
+		executed := found != noObstacle && board.Stage(id).Executed()
+		if found == noObstacle || found == missingVotes && !executed {
 			delete(b.outOfOrder, id) // a later obstacle starts a new wait
 			return false
 		}
@@ -130,7 +142,7 @@ func (b *Book) deferOutOfOrder(
 		if !waits {
 			d.since = now
 		}
-		b.outOfOrder[id] = deferral{d.since, found}
+		b.outOfOrder[id] = deferral{d.since, found, executed}
 		if c.tx.Seq() <= overdue[lane] {
 			found = noObstacle
 		}

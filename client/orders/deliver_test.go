@@ -356,6 +356,24 @@ func TestEarlierWaitDoesNotShortenALaterOne(t *testing.T) {
 	})
 }
 
+// An executed payment waits for its predecessor only as long as necessary, although the policy accepts nothing before a block.
+func TestExecutedPaymentDoesNotWaitForAnotherBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, r := newWorld(t), newReceiver()
+		w.cfg.Policy = acceptance.Policy{{At: fastpay.StageIncluded}}
+		s := w.start(r)
+		defer s.close()
+		first := w.tx(1, 5, "")
+		second := w.next(1, first, 5)
+		require.NoError(t, s.replica.AddPayment(fastpay.Payment{Tx: first}))
+		s.certify(second)
+		s.block(1, w.settles(first, w.height+1), w.settles(second, w.height+1))
+		require.Empty(t, r.list())
+		s.certify(first)
+		require.Equal(t, []string{message(first, orders.KindAccepted), message(second, orders.KindAccepted)}, r.list())
+	})
+}
+
 // During an outage each payer's first message is tried once. Then single messages probe the receiver, and all others
 // follow when it is back.
 func TestUnreachableReceiverIsNotFlooded(t *testing.T) {

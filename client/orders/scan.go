@@ -74,7 +74,8 @@ func (b *Book) scan() (result scanResult) {
 			}
 		}
 		var overdue map[common.Hash]uint64
-		if b.certified || result.newBlock { // otherwise they wait for a block anyway, and a large wallet has thousands
+		// Otherwise the deferred payments wait for a block anyway, and a large wallet has thousands.
+		if b.certified || result.newBlock || b.defersExecuted() {
 			ids, overdue = slices.AppendSeq(ids, maps.Keys(b.outOfOrder)), b.overdueSlots(board, now)
 		}
 		ids = append(ids, b.awaitingText...)
