@@ -27,6 +27,7 @@ type inbox struct {
 
 type message struct {
 	body         string
+	created      time.Time
 	acknowledged bool
 }
 
@@ -112,7 +113,7 @@ func (r *receiver) check(box *inbox, id fastpay.ID, doc *orders.Document, m orde
 	if r.boot.skew == 0 && m.At.After(r.boot.from) {
 		w.checkDurable(r.host, m.At, "message "+doc.MessageID)
 	}
-	box.messages[doc.MessageID], box.unacknowledged[queueOf(doc)] = &message{body: string(m.Body)}, doc.MessageID
+	box.messages[doc.MessageID], box.unacknowledged[queueOf(doc)] = &message{body: string(m.Body), created: r.trueTime(m.At)}, doc.MessageID
 	if p := w.payments.byID[id]; p != nil && doc.Transfer == nil {
 		w.checkStage(r.host, p, doc.Stage)
 		if doc.Kind == orders.KindAccepted {

@@ -104,8 +104,8 @@ func (w *world) play() {
 	w.users.Wait()
 	w.log("all faults are over")
 	for _, step := range []func(){
-		w.refillSponsors, w.checkLiveness, w.awaitOutcomes, w.checkSettlement, w.checkPromptness, w.checkNotifications,
-		w.checkSubmissions, w.checkStoredVotes, w.checkBooks, w.checkArchive, w.checkMessages, w.checkStages, w.checkConservation, w.checkRecovery,
+		w.refillSponsors, w.checkLiveness, w.awaitOutcomes, w.checkSettlement, w.checkPromptness, w.checkSubmissions, w.checkStoredVotes,
+		w.checkBooks, w.checkArchive, w.checkMessages, w.checkNotifications, w.checkStages, w.checkConservation, w.checkRecovery,
 	} {
 		if w.ctx.Err() == nil {
 			step()
