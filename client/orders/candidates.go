@@ -133,8 +133,7 @@ func (b *Book) deferOutOfOrder(
 		}
 		id, lane := c.tx.ID(), c.tx.LaneID()
 		found := max(lanes[lane], b.obstacleBelow(board, c.tx, scanned, behind))
-		executed := found != noObstacle && board.Stage(id).Executed()
-		if found == noObstacle || found == missingVotes && !executed {
+		if found == noObstacle || found == missingVotes && !board.Stage(id).Executed() {
 			delete(b.outOfOrder, id) // a later obstacle starts a new wait
 			return false
 		}
@@ -142,7 +141,7 @@ func (b *Book) deferOutOfOrder(
 		if !waits {
 			d.since = now
 		}
-		b.outOfOrder[id] = deferral{d.since, found, executed}
+		b.outOfOrder[id] = deferral{d.since, found, board.Stage(id).Executed()}
 		if c.tx.Seq() <= overdue[lane] {
 			found = noObstacle
 		}

@@ -74,7 +74,7 @@ func (b *Book) scan() (result scanResult) {
 			}
 		}
 		var overdue map[common.Hash]uint64
-		// Otherwise the deferred payments wait for a block anyway, and a large wallet has thousands.
+		// A large wallet can have thousands of deferred payments, so they are skipped while all must wait for a block anyway.
 		if b.certified || result.newBlock || b.defersExecuted() {
 			ids, overdue = slices.AppendSeq(ids, maps.Keys(b.outOfOrder)), b.overdueSlots(board, now)
 		}
