@@ -36,7 +36,9 @@ func (w *world) checkNotifications() {
 				}
 			}
 			for _, h := range aggregators {
-				w.requireQC(h, p, voted, bound+gossipRound)
+				if h.ran(p.seen, p.seen) {
+					w.requireQC(h, p, voted, bound+gossipRound)
+				}
 			}
 			if payee != nil && payee.wallet != nil && payee != payer {
 				w.requireEarlyAcceptance(payee, p, voted, bound+w.fetchTime(p))
@@ -50,7 +52,7 @@ func (w *world) checkNotifications() {
 
 // requireQC checks that a peer has a payment's QC soon after a quorum has voted.
 func (w *world) requireQC(h *host, p *payment, voted time.Time, bound time.Duration) {
-	if h.ran(p.seen, p.seen) && h.reliable(p.seen, voted.Add(bound)) {
+	if h.reliable(p.seen, voted.Add(bound)) {
 		w.requireWithin(h, p, "QC", p.proved[h], voted, bound)
 	}
 }
