@@ -167,12 +167,11 @@ func clonedValidator(w *world, e event, _ dice) {
 	w.enact(patron, transfer(w.feeToken, addressOf(clone.account), ample))
 	first := original.boot()
 	mayExit := first.mayExit.Load()
-	w.use(original, func(_ context.Context, p *testnet.Peer) {
-		// A validator that has yet to recover cannot know that it is the original. One that signs must keep running.
-		if _, reason := p.Validator.MaySign(w.rules.Committees()[0].ID()); reason != nil {
-			first.mayExit.Store(true)
-		}
-	})
+	// A validator that has yet to recover cannot know that it is the original. One that signs must keep running.
+	recovering := !w.maySign(original)
+	if recovering {
+		first.mayExit.Store(true)
+	}
 	w.powerOn(clone)
 	began := time.Now()
 	w.sleep(max(e.length, 5*time.Second))
@@ -182,10 +181,20 @@ func clonedValidator(w *world, e event, _ dice) {
 		}
 	})
 	w.powerOff(clone)
-	if first.ctx.Err() == nil {
-		first.mayExit.Store(mayExit)
-	} else {
+	// If it is still recovering, it would exit later, because the clone has not closed its connection.
+	if recovering && !w.maySign(original) || first.ctx.Err() != nil {
 		w.powerOff(original)
 		w.powerOn(original)
+	} else {
+		first.mayExit.Store(mayExit)
 	}
+}
+
+// maySign reports whether a validator is running and may sign for the first committee.
+func (w *world) maySign(h *host) (may bool) {
+	w.use(h, func(_ context.Context, p *testnet.Peer) {
+		_, reason := p.Validator.MaySign(w.rules.Committees()[0].ID())
+		may = reason == nil
+	})
+	return may
 }
