@@ -50,30 +50,53 @@ func TestNextMemberTakesOverSettlement(t *testing.T) {
 	})
 }
 
+// settleChain passes $10 along a row of wallets on a chain that keeps no order, with blocks as fast as Tempo's. It returns
+// the number of blocks between each payment and the first.
+func settleChain(t *testing.T, ctx context.Context, payments int, edit func(*testnet.Config)) (blocks []uint64) {
+	v := startReady(t, ctx, 32, func(cfg *testnet.Config) {
+		cfg.Clients, cfg.Aggregators, cfg.BlockTime = testnet.SceneAccounts(payments), 0, 550*time.Millisecond
+		cfg.EditFile = func(f *netfile.File) { f.Chain.FIFO = false }
+		edit(cfg)
+	})
+	defer v.close(t)
+	clients := v.Clients()
+	waitBlocks(t, ctx, clients[0], 1)
+	var ids []fastpay.ID
+	for i := range payments {
+		ids = append(ids, payCents(t, ctx, clients[i], clients[i+1], 1000))
+	}
+	last := clients[payments]
+	for _, id := range ids {
+		findStage(t, ctx, last, id, fastpay.StageFinalized)
+		blocks = append(blocks, outcome(t, last, id)-outcome(t, last, ids[0]))
+	}
+	v.requireBalances(t, ctx, last, map[string]uint64{clients[0].Name: 5 * testnet.Dollar, last.Name: 15 * testnet.Dollar})
+	return blocks
+}
+
 // On a chain that keeps no order, each payment is submitted as soon as its dependencies have executed, so no child executes
-// before its parents (I8). The blocks are as fast as Tempo's.
+// before its parents (I8).
 func TestOneLevelPerBlockWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startReady(t, ctx, 32, func(cfg *testnet.Config) {
-			cfg.Clients, cfg.Aggregators, cfg.BlockTime = testnet.SceneAccounts(3), 0, 550*time.Millisecond
-			cfg.EditFile = func(f *netfile.File) { f.Chain.FIFO = false }
+		require.Equal(t, []uint64{0, 1, 2}, settleChain(t, ctx, 3, func(*testnet.Config) {}))
+	})
+}
+
+// The validators of a payment's dependents submit it too. Only the last levels, which have few dependents, can wait for
+// the turn of a validator that does not submit.
+func TestLevelsDoNotWaitForASilentValidator(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, ctx context.Context) {
+		blocks := settleChain(t, ctx, 12, func(cfg *testnet.Config) {
+			four(cfg)
+			editValidators(cfg, func(name string, c *validator.Config) {
+				if name == "grace" {
+					c.Chain = closedNode{c.Chain.(*tempo.Chain), new(atomic.Bool)}
+				}
+			})
 		})
-		defer v.close(t)
-		clients := v.Clients()
-		waitBlocks(t, ctx, clients[0], 1)
-		var ids []fastpay.ID
-		for i := range len(clients) - 1 {
-			ids = append(ids, payCents(t, ctx, clients[i], clients[i+1], 1000))
-		}
-		last := clients[len(clients)-1]
-		var blocks []uint64
-		for _, id := range ids {
-			findStage(t, ctx, last, id, fastpay.StageFinalized)
-			blocks = append(blocks, outcome(t, last, id))
-		}
-		require.Equal(t, []uint64{blocks[0], blocks[0] + 1, blocks[0] + 2}, blocks)
-		v.requireBalances(t, ctx, last, map[string]uint64{clients[0].Name: 5 * testnet.Dollar, last.Name: 15 * testnet.Dollar})
+		require.Equal(t, []uint64{0, 1, 2, 3, 4, 5}, blocks[:6])
 	})
 }
 

@@ -95,10 +95,7 @@ func TestPaymentIsSentWhenItsCreditIsExecuted(t *testing.T) {
 	s.cfg.InOrder = false
 	other, credit := s.tx(2, 0, ""), s.credit(0, 1)
 	child := s.tx(1, 0, "", credit.ID())
-	env := s.tx(1, 1, "").Envelope()
-	env.Prev = child.ID()
-	successor, err := s.cfg.Rules.SignTx(env, s.key("payer", 1))
-	require.NoError(t, err)
+	successor := s.next(1, child)
 	s.certify(other, credit, child, successor)
 	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
 		b.Pin(successor) // the payer's balance is then not checked

@@ -100,18 +100,21 @@ func (s *fixture) tx(payer int, seq uint64, note string, parents ...fastpay.ID) 
 // lane returns a payer's payments in the first slots of its lane.
 func (s *fixture) lane(payer, slots int) (txs []*fastpay.Tx) {
 	s.t.Helper()
-	for seq := range uint64(slots) {
-		tx := s.tx(payer, seq, "")
-		if seq > 0 {
-			env := tx.Envelope()
-			env.Prev = txs[seq-1].ID()
-			var err error
-			tx, err = s.cfg.Rules.SignTx(env, s.key("payer", payer))
-			require.NoError(s.t, err)
-		}
-		txs = append(txs, tx)
+	txs = append(txs, s.tx(payer, 0, ""))
+	for len(txs) < slots {
+		txs = append(txs, s.next(payer, txs[len(txs)-1]))
 	}
 	return txs
+}
+
+// next returns a payer's payment that follows prev.
+func (s *fixture) next(payer int, prev *fastpay.Tx) *fastpay.Tx {
+	s.t.Helper()
+	env := s.tx(payer, prev.Seq()+1, "").Envelope()
+	env.Prev = prev.ID()
+	tx, err := s.cfg.Rules.SignTx(env, s.key("payer", payer))
+	require.NoError(s.t, err)
+	return tx
 }
 
 // certify adds payments and their votes to the Board.

@@ -50,10 +50,7 @@ func TestPredecessorsParentDelaysAPaymentOnlyForOneRead(t *testing.T) {
 	s.cfg.InOrder = false
 	parent := s.credit(0, 1)
 	first := s.tx(1, 0, "", parent.ID())
-	env := s.tx(1, 1, "").Envelope()
-	env.Prev = first.ID()
-	second, err := s.cfg.Rules.SignTx(env, s.key("payer", 1))
-	require.NoError(t, err)
+	second := s.next(1, first)
 	s.certify(parent, first, second)
 	require.NoError(t, s.cfg.Replica.Update(func(b *fastpay.Board) {
 		b.NoteNonce(first.Lane(), 1, at(1))
