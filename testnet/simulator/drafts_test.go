@@ -74,7 +74,8 @@ func (w *world) checkResubmission(v *host) {
 		for _, p := range w.payments.all {
 			payer := w.hosts[w.names[p.Sender]]
 			if signer >= 0 && len(w.epochs) == 1 && w.isHonestPayment(p) && !p.isCertifiable() && p.votes[signer] == nil &&
-				now.Sub(p.seen) > 3*time.Second && w.isPending(p) && p.ended[payer].IsZero() && payer.awake(p.seen, now) && v.awake(p.seen, now) {
+				w.isPending(p) && now.Sub(w.lastProgress(payer, p)) > 3*time.Second &&
+				p.ended[payer].IsZero() && payer.awake(p.seen, now) && v.awake(p.seen, now) {
 				waiting = p
 			}
 		}
@@ -87,6 +88,18 @@ func (w *world) checkResubmission(v *host) {
 			w.fail(checkWallet, "%s has not been submitted to %s, which has not voted", short(waiting.id), v.name)
 		}
 	})
+}
+
+// lastProgress returns when a payment was sent or, if that is later, when its payer last received the QC of an earlier
+// one. The payer does not submit a payment while those arrive (rule 2 of section 5). mu must be held.
+func (w *world) lastProgress(payer *host, p *payment) time.Time {
+	last := p.seen
+	for _, q := range w.payments.bySender[p.Sender] {
+		if q.seen.Before(p.seen) && q.proved[payer].After(last) {
+			last = q.proved[payer]
+		}
+	}
+	return last
 }
 
 // checkRefusal checks that a wallet has a reason to refuse a payment to another wallet, which its user asked for at a time.
