@@ -10,6 +10,7 @@ import (
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
+	"github.com/ethereum/go-ethereum/common/lru"
 )
 
 // FetchLacking fetches payments and lanes from one validator after another, for as long as lack lists any. Evidence is
@@ -95,4 +96,28 @@ func (r *Replica) fetchLack(ctx context.Context, network Network, peer p2p.PeerI
 		}
 		return r.fetchLane(ctx, network, peer, lanes[i-1], lack.Lanes[lanes[i-1]])
 	})...)
+}
+
+// slowPeriod is how long a validator is queried after the others once it has exceeded hedgeDelay.
+const slowPeriod = 10 * time.Second
+
+// slowPeers holds the time at which each peer was last slow. It is safe for concurrent use.
+type slowPeers struct {
+	last *lru.Cache[p2p.PeerID, time.Time]
+}
+
+func newSlowPeers() slowPeers {
+	return slowPeers{lru.NewCache[p2p.PeerID, time.Time](fastpay.MaxMembers)}
+}
+
+func (s slowPeers) add(peer p2p.PeerID) { s.last.Add(peer, time.Now()) }
+
+// next removes the peer to query next from a non-empty queue: the first validator that has not been slow, or else the first
+// peer. Other peers never move ahead, because anybody can run many of them.
+func (s slowPeers) next(queue []p2p.PeerInfo) (_ p2p.PeerInfo, rest []p2p.PeerInfo) {
+	i := max(0, slices.IndexFunc(queue, func(p p2p.PeerInfo) bool {
+		at, slow := s.last.Peek(p.ID)
+		return p.Member != nil && (!slow || time.Since(at) >= slowPeriod)
+	}))
+	return queue[i], slices.Concat(queue[:i], queue[i+1:])
 }
