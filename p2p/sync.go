@@ -35,8 +35,7 @@ const (
 
 // Limits of the sync stream (docs/formats.md).
 const (
-	// MaxSyncItems limits the ids in a request and the items in a response. With a small committee, 256 certified
-	// payments take about half of MaxSyncBytes.
+	// MaxSyncItems limits the ids in a request and the items in a response. Fewer items may fit; see [MaxSyncIDs].
 	MaxSyncItems = 256
 	// MaxSyncBytes limits an encoded response, so that all concurrent sync streams of a node hold a few hundred MiB at
 	// worst.

@@ -137,6 +137,19 @@ func (i *SyncItem) writeTo(w rlp.EncoderBuffer) {
 // syncOverhead is an upper bound on the list headers and the cursor of a response with items.
 const syncOverhead = 128
 
+// Upper bounds on the encoded parts of an item; see [fastpay.MaxQCSize].
+const (
+	maxCertificateBytes = 411
+	// maxBareItemBytes covers the payment, the responder's rejection, the stage and the list headers.
+	maxBareItemBytes = 2_700 + maxRejectCode + maxRejectText + maxStage + 32
+)
+
+// MaxSyncIDs returns the number of payments that always fit into one response if their committee has at most the given number
+// of members. The response to a larger [SyncIDs] request may omit payments that the responder holds, and does not report that.
+func MaxSyncIDs(members int) int {
+	return min((MaxSyncBytes-syncOverhead)/(maxBareItemBytes+members*maxCertificateBytes), MaxSyncItems)
+}
+
 // FitSync returns how many leading items fit into one response. A responder sends only those, and sets its cursor after
 // the last one.
 func FitSync(items []SyncItem) int {

@@ -203,11 +203,9 @@ func TestSyncRefusesInvalidNames(t *testing.T) {
 	}
 }
 
-// The largest committee's QC does not fit into a gossip message. Its votes must fit into one sync item, together with
-// the maximum of rejections.
-func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
-	w := NewWorld(t, fastpay.MaxMembers)
-	tx := w.Tx(w.Now, 0, 0)
+// itemWithLargestVotes returns a payment with the votes of all members, each from a full batch.
+func itemWithLargestVotes(t *testing.T, w *World, tx *fastpay.Tx) SyncItem {
+	t.Helper()
 	ids := []fastpay.ID{tx.ID()}
 	for i := 1; i < fastpay.MaxBatch; i++ {
 		ids = append(ids, fastpay.ID{byte(i >> 8), byte(i), 1})
@@ -226,6 +224,34 @@ func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
 		vote.Signer, vote.Signature = uint64(i), [ed25519.SignatureSize]byte(ed25519.Sign(w.Keys[i], digest[:]))
 		item.Certificates = append(item.Certificates, must(w.Rules.ParseCertificate(w.Now.ID(), tx.ID(), wire.Encode(&vote))))
 	}
+	return item
+}
+
+// The largest items have a passkey's signature, all parents, and the longest rejection.
+func TestMaxSyncIDsFitIntoAResponse(t *testing.T) {
+	const longestSignature = 2_049
+	for _, members := range []int{1, 4, 20, fastpay.MaxMembers} {
+		w := NewWorld(t, members)
+		env := w.Tx(w.Now, 0, 0).Envelope()
+		for i := range byte(fastpay.MaxParents) {
+			env.Parents = append(env.Parents, fastpay.ID{1 + i})
+		}
+		item := itemWithLargestVotes(t, w, must(w.Rules.SignTx(env, w.Payer(0))))
+		item.Rejects = []fastpay.Reject{{Code: fastpay.Code(strings.Repeat("X", maxRejectCode)), Text: strings.Repeat("x", maxRejectText)}}
+
+		n := MaxSyncIDs(members)
+		require.Positive(t, n)
+		resp := SyncResponse{Items: slices.Repeat([]SyncItem{item}, n)}
+		size := len(must(resp.encode())) + n*(longestSignature-len(item.Tx.Signature()))
+		require.LessOrEqual(t, size, MaxSyncBytes-syncOverhead, "%d members", members)
+	}
+}
+
+// The largest committee's QC does not fit into a gossip message. Its votes must fit into one sync item, together with
+// the maximum of rejections.
+func TestLargestQCFitsIntoAnAnswer(t *testing.T) {
+	w := NewWorld(t, fastpay.MaxMembers)
+	item := itemWithLargestVotes(t, w, w.Tx(w.Now, 0, 0))
 	for range maxSyncRejects {
 		item.Rejects = append(item.Rejects, fastpay.Reject{Code: fastpay.TemporaryUnavailable, Text: strings.Repeat("x", maxRejectText)})
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
-	"github.com/allegro-p2p/allegro/p2p"
 	"github.com/ethereum/go-ethereum/common"
 	"golang.org/x/time/rate"
 )
@@ -130,10 +129,10 @@ func (f *dependencyFetcher) fetch(ctx context.Context, batch []*completion) (err
 // whole since the batch last waited for that limit.
 func (f *dependencyFetcher) request(batch []*completion, lanes map[common.Hash]bool) fastpay.Lack {
 	request := fastpay.Lack{Lanes: make(map[common.Hash]uint64)}
-	short := f.shortGap(batch)
+	short, perRequest := f.shortGap(batch), f.replica.idsPerRequest()
 	for _, c := range batch {
 		// Until the lanes are read, the list may include payments that the chain executed long ago.
-		if c.waits = c.lack.Unread || len(request.IDs) >= p2p.MaxSyncItems; c.waits {
+		if c.waits = c.lack.Unread || len(request.IDs) >= perRequest; c.waits {
 			continue
 		}
 		request.IDs = append(request.IDs, c.lack.IDs...)
@@ -153,7 +152,7 @@ func (f *dependencyFetcher) request(batch []*completion, lanes map[common.Hash]b
 	}
 	slices.SortFunc(request.IDs, fastpay.ID.Cmp)
 	request.IDs = slices.Compact(request.IDs)
-	f.requests.ReserveN(time.Now(), min(len(request.IDs), 1)+len(request.Lanes))
+	f.requests.ReserveN(time.Now(), (len(request.IDs)+perRequest-1)/perRequest+len(request.Lanes))
 	return request
 }
 

@@ -146,8 +146,17 @@ func addItem(b *fastpay.Board, peer p2p.PeerInfo, item p2p.SyncItem) bool {
 	return fresh
 }
 
+// idsPerRequest returns the number of payments that always fit into one response.
+func (r *Replica) idsPerRequest() int {
+	members := 0
+	for _, c := range r.cfg.Rules.Committees() {
+		members = max(members, c.Len())
+	}
+	return p2p.MaxSyncIDs(members)
+}
+
 func (r *Replica) fetchIDs(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, ids []fastpay.ID) error {
-	for part := range slices.Chunk(ids, p2p.MaxSyncItems) {
+	for part := range slices.Chunk(ids, r.idsPerRequest()) {
 		if _, err := r.fetch(ctx, network, peer, kind, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: part}); err != nil {
 			return err
 		}

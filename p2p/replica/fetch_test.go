@@ -55,7 +55,34 @@ func TestCatchUpTakesEverything(t *testing.T) {
 		peer := n.join("source", w.key(0), serve(source))
 		require.NoError(t, r.CatchUp(t.Context(), n, peer))
 		equal(t, r, source)
-		require.Len(t, n.requests("source"), 4, "one request for names, then 256 payments at a time")
+		require.Len(t, n.requests("source"), 4, "one request for names, and three for payments")
+	})
+}
+
+// A response does not report that its size limit has cut it. The catch-up would then move its cursor past the omitted payments.
+func TestCatchUpInALargeCommitteeOmitsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorldOf(t, 20), newFakeNet()
+		source, r := w.replica(nil), w.replica(nil)
+		txs := w.txs(p2p.MaxSyncItems)
+		add(t, source, txs...)
+		var ids []fastpay.ID
+		for _, tx := range txs {
+			ids = append(ids, tx.ID())
+		}
+		require.NoError(t, source.Update(func(b *fastpay.Board) {
+			for signer := range w.committee.Len() {
+				require.NoError(t, b.AddBatch(w.batch(signer, ids...)))
+			}
+		}))
+		cut := syncOf(t, source, p2p.SyncRequest{Kind: p2p.SyncIDs, IDs: ids})
+		require.Less(t, len(cut.Items), len(ids), "the payments must not fit into one response")
+
+		require.NoError(t, r.CatchUp(t.Context(), n, n.join("source", w.key(0), serve(source))))
+		for i, tx := range txs {
+			_, certified := holds(r, tx)
+			require.True(t, certified, "payment %d", i)
+		}
 	})
 }
 
