@@ -123,6 +123,7 @@ type Replica struct {
 	urgent       wake.Signal // AskNode was called
 	unsaved      wake.Signal // the Board has changes that are in no page
 	cursors      cursors
+	claims       claims
 	slow         slowPeers
 	incomplete   chan fastpay.ID // payments with missing dependencies
 	audits       chan audit
@@ -151,6 +152,7 @@ func New(cfg Config) (*Replica, error) {
 		newBlock:     wake.NewSignal(),
 		urgent:       wake.NewSignal(),
 		unsaved:      wake.NewSignal(),
+		claims:       claims{released: make(map[fastpay.ID]<-chan struct{})},
 		slow:         newSlowPeers(),
 		incomplete:   make(chan fastpay.ID, maxIncomplete),
 		audits:       make(chan audit, maxAudits),
