@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p"
@@ -35,22 +36,30 @@ func (r *Replica) fetchNamed(ctx context.Context, network Network, peer p2p.Peer
 // have not supplied in time, so its result does not depend on another peer.
 func (r *Replica) fetchPage(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, page []p2p.SyncName) error {
 	names, final := r.outdated(page)
-	perRequest := r.idsPerRequest()
 	for names = append(final, names...); len(names) > 0; {
 		var c *claim
-		c, names = r.claims.take(names, perRequest)
-		awaitEarlier := sync.OnceFunc(func() { c.awaitEarlier(ctx) })
-		// Keep the order of the list, so that a payment does not arrive before its predecessor.
-		err := r.fetchOutdated(ctx, delayedNetwork{network, awaitEarlier}, peer, kind, c.own)
+		c, names = r.claims.take(names, r.idsPerRequest())
+		fetchSkipped := sync.OnceValue(func() error { return r.fetchSkipped(ctx, network, peer, kind, c) })
+		// The skipped payments are added first, so that an interrupted catch-up leaves no gaps in lanes.
+		err := r.fetchOutdated(ctx, gatedNetwork{network, fetchSkipped}, peer, kind, c.own)
 		r.claims.release(c)
 		if err != nil {
 			return err
 		}
-		awaitEarlier()
-		for part := range slices.Chunk(c.skipped, perRequest) { // the later parts may still arrive
-			if err := r.fetchOutdated(ctx, network, peer, kind, part); err != nil {
-				return err
-			}
+		if err := fetchSkipped(); err != nil { // the claim may have required no request
+			return err
+		}
+	}
+	return nil
+}
+
+// fetchSkipped waits for the payments that a claim has skipped, and fetches those that have not arrived.
+func (r *Replica) fetchSkipped(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, c *claim) error {
+	parts := slices.Collect(slices.Chunk(c.skipped, r.idsPerRequest()))
+	c.awaitEarlier(ctx, time.Duration(len(parts))*hedgeDelay) // their requests share the link
+	for _, part := range parts {                              // the later parts may arrive in the meantime
+		if err := r.fetchOutdated(ctx, network, peer, kind, part); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -114,12 +123,15 @@ type claim struct {
 	earlier      []<-chan struct{} // the same channel of the claim that holds each skipped payment
 }
 
-// take claims the first payments of a list that no other claim holds, up to a limit. It also returns the rest of the list.
+// claimWindow limits the requests that run at once for the same list, and with them the wait for a peer that does not respond.
+const claimWindow = 4
+
+// take claims up to limit payments at the start of a list that no other claim holds. It also returns the rest of the list.
 func (cs *claims) take(names []p2p.SyncName, limit int) (_ *claim, rest []p2p.SyncName) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c := &claim{released: make(chan struct{})}
-	for ; len(names) > 0 && len(c.own) < limit; names = names[1:] {
+	for ; len(names) > 0 && len(c.own) < limit && len(c.own)+len(c.skipped) < claimWindow*limit; names = names[1:] {
 		if released, held := cs.released[names[0].ID]; held {
 			c.skipped, c.earlier = append(c.skipped, names[0]), append(c.earlier, released)
 		} else {
@@ -139,9 +151,9 @@ func (cs *claims) release(c *claim) {
 	close(c.released)
 }
 
-// awaitEarlier waits until the claims that hold the skipped payments have ended, but at most for hedgeDelay.
-func (c *claim) awaitEarlier(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, hedgeDelay)
+// awaitEarlier waits until the claims that hold the skipped payments have ended, or the timeout has passed.
+func (c *claim) awaitEarlier(ctx context.Context, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for _, released := range c.earlier {
 		select {
@@ -152,14 +164,17 @@ func (c *claim) awaitEarlier(ctx context.Context) {
 	}
 }
 
-// delayedNetwork calls wait before it returns a response.
-type delayedNetwork struct {
+// gatedNetwork returns a response only after a function has succeeded.
+type gatedNetwork struct {
 	Network
-	wait func()
+	gate func() error
 }
 
 // Sync implements [Network].
-func (n delayedNetwork) Sync(ctx context.Context, peer p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
-	defer n.wait()
-	return n.Network.Sync(ctx, peer, req)
+func (n gatedNetwork) Sync(ctx context.Context, peer p2p.PeerID, req p2p.SyncRequest) (p2p.SyncResponse, error) {
+	resp, err := n.Network.Sync(ctx, peer, req)
+	if err == nil {
+		err = n.gate()
+	}
+	return resp, err
 }

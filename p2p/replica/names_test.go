@@ -107,3 +107,26 @@ func TestCatchUpDoesNotDependOnAnotherPeer(t *testing.T) {
 		})
 	}
 }
+
+// A wallet that has lost all connections stops waiting for missing predecessors. A gap would let a payment overtake them.
+func TestInterruptedCatchUpsLeaveNoGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, r := w.certifiedSource(500), w.replica(nil)
+		var catchUps errgroup.Group
+		for i := range 2 {
+			responses := i // before the connection fails
+			peer := n.join(p2p.PeerID(fmt.Sprint(i)), w.key(i), listing(source, func(ctx context.Context, req p2p.SyncRequest) (p2p.SyncResponse, error) {
+				if responses--; responses < 0 {
+					return p2p.SyncResponse{}, errSilent
+				}
+				return source.Sync(ctx, "", req)
+			}))
+			catchUps.Go(func() error { return r.CatchUp(t.Context(), n, peer) })
+			time.Sleep(time.Millisecond)
+		}
+		require.ErrorIs(t, catchUps.Wait(), errSilent)
+		require.NotEqual(t, n.requests("0")[1].IDs, n.requests("1")[1].IDs, "the second peer has sent a later part")
+		require.Empty(t, arrivalOrder(r))
+	})
+}
