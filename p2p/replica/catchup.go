@@ -32,7 +32,7 @@ func (r *Replica) catchUpSoon(peer p2p.PeerInfo) {
 }
 
 // runJoined catches up with each new peer, to recover the gossip from before the connection. Catch-ups run
-// concurrently, so a peer that sends endless pages delays no other.
+// concurrently, so a peer that sends endless pages blocks no other.
 func (r *Replica) runJoined(ctx context.Context, network Network) error {
 	var g sync.WaitGroup
 	busy := make(map[p2p.PeerID]bool)          // the value is true for non-validators

@@ -38,7 +38,7 @@ func (r *Replica) fetchPage(ctx context.Context, network Network, peer p2p.PeerI
 	names, final := r.outdated(page)
 	for names = append(final, names...); len(names) > 0; {
 		var c *claim
-		c, names = r.claims.take(names, r.idsPerRequest())
+		c, names = r.claims.take(names, r.idsPerRequest(), peer.Member != nil)
 		fetchSkipped := sync.OnceValue(func() error { return r.fetchSkipped(ctx, network, peer, kind, c) })
 		// The skipped payments are added first, so that an interrupted catch-up leaves no gaps in lanes.
 		err := r.fetchOutdated(ctx, gatedNetwork{network, fetchSkipped}, peer, kind, c.own)
@@ -57,7 +57,8 @@ func (r *Replica) fetchPage(ctx context.Context, network Network, peer p2p.PeerI
 func (r *Replica) fetchSkipped(ctx context.Context, network Network, peer p2p.PeerInfo, kind string, c *claim) error {
 	parts := slices.Collect(slices.Chunk(c.skipped, r.idsPerRequest()))
 	c.awaitEarlier(ctx, time.Duration(len(parts))*hedgeDelay) // their requests share the link
-	for _, part := range parts {                              // the later parts may arrive in the meantime
+	// Each part is checked separately, because the later ones may arrive in the meantime.
+	for _, part := range parts {
 		if err := r.fetchOutdated(ctx, network, peer, kind, part); err != nil {
 			return err
 		}
@@ -109,7 +110,7 @@ func (r *Replica) votedFor(i fastpay.Item) bool {
 	return !member || i.Voted(self)
 }
 
-// claims records the listed payments that are being fetched: at most one request's worth for each call of
+// claims records the listed payments that are being fetched from validators: at most one request's worth for each call of
 // [Replica.fetchPage]. It is safe for concurrent use.
 type claims struct {
 	mu       sync.Mutex                     // guards released
@@ -127,15 +128,20 @@ type claim struct {
 const claimWindow = 4
 
 // take claims up to limit payments at the start of a list that no other claim holds. It also returns the rest of the list.
-func (cs *claims) take(names []p2p.SyncName, limit int) (_ *claim, rest []p2p.SyncName) {
+// Only a claim for a validator holds its payments, because anybody could otherwise delay the other catch-ups.
+func (cs *claims) take(names []p2p.SyncName, limit int, validator bool) (_ *claim, rest []p2p.SyncName) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c := &claim{released: make(chan struct{})}
 	for ; len(names) > 0 && len(c.own) < limit && len(c.own)+len(c.skipped) < claimWindow*limit; names = names[1:] {
-		if released, held := cs.released[names[0].ID]; held {
-			c.skipped, c.earlier = append(c.skipped, names[0]), append(c.earlier, released)
-		} else {
-			c.own, cs.released[names[0].ID] = append(c.own, names[0]), c.released
+		name := names[0]
+		if released, held := cs.released[name.ID]; held {
+			c.skipped, c.earlier = append(c.skipped, name), append(c.earlier, released)
+			continue
+		}
+		c.own = append(c.own, name)
+		if validator {
+			cs.released[name.ID] = c.released
 		}
 	}
 	return c, names
@@ -146,7 +152,9 @@ func (cs *claims) release(c *claim) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	for _, name := range c.own {
-		delete(cs.released, name.ID)
+		if cs.released[name.ID] == c.released {
+			delete(cs.released, name.ID)
+		}
 	}
 	close(c.released)
 }

@@ -108,6 +108,22 @@ func TestCatchUpDoesNotDependOnAnotherPeer(t *testing.T) {
 	}
 }
 
+func TestCatchUpDoesNotWaitForAStranger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, n := newWorld(t), newFakeNet()
+		source, r := w.certifiedSource(10), w.replica(nil)
+		defer running(t, r, n)()
+		r.PeerEvent(p2p.PeerEvent{Joined: true, Peer: n.join("stranger", nil, listing(source, silent))})
+		time.Sleep(time.Millisecond)
+
+		began := time.Now()
+		require.NoError(t, r.CatchUp(t.Context(), n, n.join("validator", w.key(0), serve(source))))
+		require.Equal(t, 2*roundTrip, time.Since(began))
+		require.Len(t, n.requests("stranger")[1].IDs, 10)
+		require.Equal(t, arrivalOrder(source), arrivalOrder(r))
+	})
+}
+
 // A wallet that has lost all connections stops waiting for missing predecessors. A gap would let a payment overtake them.
 func TestInterruptedCatchUpsLeaveNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
