@@ -366,8 +366,9 @@ func TestNextCommitteeBecomesActive(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	dave, edgar := w.home(p2p.RoleValidator, "dave"), w.home(p2p.RoleValidator, "edgar")
-	// Dave is the only validator until shortly from now, and then Edgar joins.
-	change := uint64(time.Now().Add(peer.JoinBefore*time.Second + 6*time.Second).Unix())
+	// Dave is the only validator until the change, and then Edgar joins. The margin is for a slow start of the peers.
+	changeAt := time.Now().Add(peer.JoinBefore*time.Second + 5*time.Minute)
+	change := uint64(changeAt.Unix())
 	both := w.file.Committees[0]
 	w.file.Committees = []netfile.Committee{
 		{Epoch: 1, End: change, Members: both.Members[:1]},
@@ -389,7 +390,7 @@ func TestNextCommitteeBecomesActive(t *testing.T) {
 		return names
 	}
 	require.Len(t, topics(), 1)
-	w.clockOffset.Store(int64(peer.JoinBefore * time.Second))
+	w.clockOffset.Store(int64(time.Until(changeAt) - 4*time.Second))
 
 	for _, peer := range []*api.Client{first, second} {
 		var c document.Committee
