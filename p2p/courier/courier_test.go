@@ -190,6 +190,23 @@ func TestPaymentIsResentUntilAQuorumHasVoted(t *testing.T) {
 	})
 }
 
+// With a real clock, each request starts after its tick, by a time that varies. The payment is still sent in every second.
+func TestLateRequestDoesNotSkipARetry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1)
+		w.answer = func(_ int, tx *fastpay.Tx) p2p.SubmitResult {
+			return p2p.SubmitResult{ID: tx.ID(), Reject: &fastpay.Reject{Code: fastpay.TemporaryUnavailable, Retryable: true}}
+		}
+		w.cfg.Now = func() time.Time { // late in every other second
+			return time.Now().Add(time.Duration(time.Now().Unix()%2) * 20 * time.Millisecond)
+		}
+		w.run()
+		w.PeerEvent(p2p.PeerEvent{Joined: true, Peer: w.member(0)})
+		w.Add([]*fastpay.Tx{w.payment(1)}, false)
+		require.Equal(t, []string{"0 at 0s: 1", "0 at 1s: 1", "0 at 2s: 1", "0 at 3s: 1"}, w.after(3*time.Second))
+	})
+}
+
 // While busy validators certify earlier payments, later ones are presumably in their queues and are not sent again. That ends
 // when the validators stop, or when they pass a payment over.
 func TestQueuedPaymentsAreNotResent(t *testing.T) {

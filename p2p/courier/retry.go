@@ -16,6 +16,10 @@ import (
 // rejection usually ends with the next block or QC.
 const retryInterval = time.Second
 
+// retryAge is the time after which a payment is due again. It is shorter than retryInterval, because a request starts a little
+// after its tick, and the payment would otherwise miss the next tick.
+const retryAge = retryInterval - retryInterval/10
+
 // Sent is a payment that is waiting for its quorum.
 type Sent struct {
 	Tx *fastpay.Tx
@@ -183,7 +187,7 @@ func (c *Courier) due(m *worker, open []Sent, front front, since, now time.Time)
 					continue
 				}
 			}
-			if !last.IsZero() && now.Sub(last) < retryInterval || !awaits(b, p.Tx, m.key) {
+			if !last.IsZero() && now.Sub(last) < retryAge || !awaits(b, p.Tx, m.key) {
 				continue
 			}
 			if out = append(out, p.Tx); len(out) == fastpay.MaxPayments {
