@@ -230,6 +230,6 @@ func (c *Client) send(txs []*fastpay.Tx) {
 		for i, p := range batch {
 			sent[i] = p.Tx
 		}
-		c.sender.Add(sent, err == nil)
+		c.sender.Add(sent, err == nil && c.node.GossipReachesValidator(committee))
 	}
 }

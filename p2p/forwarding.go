@@ -43,6 +43,14 @@ func (n *Node) updateReach(r *committeeTopics) {
 	}
 }
 
+// GossipReachesValidator reports whether a payment that is published now reaches a validator of a joined committee directly,
+// which may be this node. A validator that still has a dead connection to this node needs seconds to announce its
+// subscriptions on a new one.
+func (n *Node) GossipReachesValidator(committeeID common.Hash) bool {
+	r, joined := n.gossip.topicsOf(committeeID)
+	return joined && r.reach.members.Load() > 0
+}
+
 // HasVoteObservers reports whether a connected peer outside a joined committee, such as an aggregator, subscribes to the
 // gossip of its votes.
 func (n *Node) HasVoteObservers(committeeID common.Hash) bool {
