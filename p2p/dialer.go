@@ -232,9 +232,9 @@ func (d *dialer) maintain(ctx context.Context, t *target) {
 	for ctx.Err() == nil {
 		if d.roster.isGreeted(t.id) {
 			t.setResult(nil)
+			// The backoff runs during the connection, so only one that ends quickly is not replaced at once.
+			delay, next = 0, time.Now().Add(d.withJitter(d.limits.RedialMin))
 			d.monitor(ctx, t)
-			delay = d.limits.RedialMin
-			next = time.Now().Add(d.withJitter(delay))
 			continue
 		}
 		wait := time.Until(next)

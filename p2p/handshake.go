@@ -213,8 +213,12 @@ func (n *Node) probe(ctx context.Context, conn network.Conn) bool {
 // stream may still be open, and it announces its subscriptions only on a new stream. Pubsub also never opens its stream
 // if libp2p's identify request on the connection has timed out.
 func (n *Node) resetIfUnsubscribed(ctx context.Context, id PeerID, after time.Duration) {
+	conns := n.host.Network().ConnsToPeer(id)
 	if wake.Sleep(ctx, after) != nil {
 		return
+	}
+	if len(slices.DeleteFunc(conns, network.Conn.IsClosed)) == 0 {
+		return // a newer connection has not had its time yet
 	}
 	if committee, ok := n.roster.committeeOf(id); ok {
 		if _, joined := n.gossip.topicsOf(committee); joined && !n.gossip.reaches(id) {

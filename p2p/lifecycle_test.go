@@ -156,6 +156,29 @@ func TestPowerLoss(t *testing.T) {
 	})
 }
 
+// A lost connection is replaced at once, but a peer that keeps closing them is dialed at most twice a second. The checks of their
+// subscriptions, 10 s after each hello, do not close later connections.
+func TestRedialAfterALostConnection(t *testing.T) {
+	simulate(t, 1, func(s *simulation) {
+		v := s.start("v0", 0)
+		client := s.start("c0", -1)
+		s.ready(v, client)
+		time.Sleep(time.Second)
+		require.NoError(s, v.Disconnect(client.ID()))
+		time.Sleep(2 * roundTrip)
+		require.Equal(s, 1, client.ConnCount(v.ID()))
+
+		const period = 12 * time.Second
+		before := client.count("allegro_dials_total")
+		for began := time.Now(); time.Since(began) < period; {
+			s.ready(client)
+			require.NoError(s, v.Disconnect(client.ID()))
+			time.Sleep(roundTrip)
+		}
+		require.LessOrEqual(s, client.count("allegro_dials_total")-before, 2*period.Seconds()+1)
+	})
+}
+
 // A peer that answers no pings stays connected while it sends messages, and is disconnected once it stops.
 func TestSlowPings(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {

@@ -42,7 +42,7 @@ type Limits struct {
 
 	// DialTimeout limits one dial. The default allows for two intercontinental round trips and one lost packet.
 	DialTimeout time.Duration
-	// RedialMin is the delay before the first redial. A restarted validator is back within a second or two.
+	// RedialMin is the first delay between two dials of a peer. A restarted validator is back within a second or two.
 	RedialMin time.Duration
 	// RedialMax caps the delay, which doubles with each redial. A longer delay would keep peers apart after a partition
 	// for longer than payments take.
