@@ -7,7 +7,8 @@ import "github.com/allegro-p2p/allegro/fastpay"
 type Fetcher interface {
 	// Complete requests the payments that a payment depends on. The Board changes when they arrive.
 	Complete(id fastpay.ID)
-	// Behind reports whether the wallet is still catching up after being offline. The end of that counts as a change.
+	// Behind reports whether the wallet is still catching up after being offline. The end of that counts as a change, at the
+	// latest with the next block.
 	Behind() bool
 }
 

@@ -491,6 +491,48 @@ func TestReturningPeerIsBehind(t *testing.T) {
 	})
 }
 
+// A wallet stays behind for 30 s after an interrupted catch-up, unless another one succeeds.
+func TestInterruptedCatchUpLeavesAWalletBehind(t *testing.T) {
+	refuse := func(context.Context, p2p.SyncRequest) (p2p.SyncResponse, error) {
+		return p2p.SyncResponse{}, p2p.ErrOverloaded
+	}
+	for _, interruption := range []string{"disconnect", "failure"} {
+		t.Run(interruption, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, n := newWorld(t), newFakeNet()
+				r := w.replica(nil)
+				stop := running(t, r, n)
+				defer stop()
+				interrupt := func(name p2p.PeerID, signer int) {
+					if interruption == "failure" {
+						r.PeerEvent(p2p.PeerEvent{Joined: true, Peer: n.join(name, w.key(signer), refuse)})
+						return
+					}
+					peer := n.join(name, w.key(signer), silent)
+					r.PeerEvent(p2p.PeerEvent{Joined: true, Peer: peer})
+					synctest.Wait()
+					r.PeerEvent(p2p.PeerEvent{Peer: peer})
+				}
+				interrupt("first", 0)
+				time.Sleep(29 * time.Second)
+				require.True(t, r.Behind())
+				time.Sleep(2 * time.Second)
+				require.False(t, r.Behind(), "failed retries do not extend the wait")
+
+				interrupt("second", 1)
+				time.Sleep(time.Second)
+				require.True(t, r.Behind())
+				third := n.join("third", w.key(2), serve(w.replica(nil)))
+				r.PeerEvent(p2p.PeerEvent{Joined: true, Peer: third})
+				require.NoError(t, r.AwaitMembers(t.Context(), false))
+				require.False(t, r.Behind())
+				r.PeerEvent(p2p.PeerEvent{Peer: third})
+				require.False(t, r.Behind(), "its catch-up was complete")
+			})
+		})
+	}
+}
+
 // A validator reconnects just before the catch-up of its previous connection ends.
 func TestOutdatedCatchUpDoesNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -18,7 +18,7 @@ type syncProgress struct {
 	begun       bool              // a catch-up has begun since the peer joined or omitted updates
 	complete    bool              // the last catch-up succeeded
 	accounts    int               // number of this wallet's leading accounts that the catch-up covered
-	failed      bool              // the last catch-up failed or was skipped, so Behind does not wait for it
+	failed      bool              // the last catch-up failed or was skipped, so it is not pending
 	streamEnded bool              // the peer has stopped pushing updates to this wallet
 }
 
@@ -26,6 +26,7 @@ type syncProgress struct {
 func (r *Replica) trackPeer(e p2p.PeerEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.allowResumeLocked()
 	delete(r.progress, e.Peer.ID)
 	if e.Joined && e.Peer.Role != p2p.RoleClient {
 		r.progress[e.Peer.ID] = &syncProgress{voteKey: e.Peer.Member}
@@ -64,6 +65,11 @@ func (r *Replica) syncEnded(peer p2p.PeerInfo, all bool) {
 	if h == nil || all && !h.begun { // the peer has left, or the catch-up is outdated and another one follows
 		return
 	}
+	if all {
+		r.resumeBy = time.Time{}
+	} else {
+		r.allowResumeLocked()
+	}
 	h.complete, h.failed = all, !all
 	r.changed.Notify()
 	if !all && h.voteKey != nil {
@@ -89,11 +95,26 @@ func (r *Replica) streamEnded(id p2p.PeerID) {
 	}
 }
 
-// Behind reports whether a catch-up with a connected full peer is still pending and none has succeeded yet. The end of
-// a catch-up triggers [Replica.Changed].
+// Behind reports whether no catch-up with a connected full peer has succeeded yet, and one is pending or was interrupted in
+// the last 30 seconds. The end of a catch-up triggers [Replica.Changed].
 func (r *Replica) Behind() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.catchingUpLocked() || time.Now().Before(r.resumeBy)
+}
+
+// resumeWait is how long a replica stays behind after an interrupted catch-up, to allow for a reconnect or a retry.
+const resumeWait = 30 * time.Second
+
+// allowResumeLocked starts resumeWait. Call it before a change that may interrupt the last pending catch-up.
+func (r *Replica) allowResumeLocked() {
+	if r.catchingUpLocked() {
+		r.resumeBy = time.Now().Add(resumeWait)
+	}
+}
+
+// catchingUpLocked reports whether a catch-up with a connected full peer is pending, and none has succeeded.
+func (r *Replica) catchingUpLocked() bool {
 	waits := false
 	for _, h := range r.progress {
 		if h.complete {

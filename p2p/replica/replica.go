@@ -115,6 +115,7 @@ type Replica struct {
 	accounts []common.Address             // a wallet's accounts; see [Wallet]
 	drafts   []fastpay.ID                 // this wallet's payments that are not durable yet
 	progress map[p2p.PeerID]*syncProgress // connected full peers
+	resumeBy time.Time                    // end of the wait for an interrupted catch-up
 	names    []p2p.SyncName               // reusable memory for one page of a sync response
 
 	joined       chan p2p.PeerInfo
