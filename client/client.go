@@ -217,13 +217,18 @@ func (c *Client) run(ctx context.Context) error {
 // 40 KB of logs. Narrowing costs a payee another request for each new payer.
 const toleratedOutcomes = 64
 
-// narrowFollower keeps the wallet's reads from growing with the network's traffic, if its follower supports that.
+// maxBehind is the number of missed blocks that a wallet reads after an outage, about two minutes of Tempo. Beyond that it is
+// faster to read the wallet's lanes again, as after a start.
+const maxBehind = 256
+
+// narrowFollower keeps the wallet's reads from growing with the network's traffic or with the length of an outage, if its
+// follower supports that.
 func (c *Client) narrowFollower() {
 	follower, ok := c.cfg.Follower.(interface{ Narrow(tempo.Narrowing) })
 	if !ok {
 		return
 	}
-	follower.Narrow(tempo.Narrowing{Tolerated: toleratedOutcomes, Senders: func(limit int) (senders []common.Address, ok bool) {
+	follower.Narrow(tempo.Narrowing{Tolerated: toleratedOutcomes, MaxBehind: maxBehind, Senders: func(limit int) (senders []common.Address, ok bool) {
 		c.replica.Read(func(b *fastpay.Board) { senders, ok = b.Senders(limit) })
 		return senders, ok
 	}})

@@ -32,7 +32,7 @@ func (n *transferHints) add(u *tempo.Update) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.known.Last, n.time = u.Finalized.Number, u.Finalized.Time
-	if !n.started || u.Behind > maxSpan { // the follower is so far behind that the node may have pruned these blocks
+	if !n.started || u.Skipped > 0 || u.Behind > maxSpan { // the node may have pruned these blocks
 		n.started, n.known.First = true, n.known.Last+1
 	} else if u.MayTransfer() {
 		n.c.kind.markPayees(u, n.paid)

@@ -123,6 +123,7 @@ func (c FollowerConfig) withDefaults() (FollowerConfig, error) {
 
 // Follower reports the blocks of a [Chain] in order. A head notification triggers a poll and saves the request for the
 // latest block. Every block is still read and linked to its parent, so a lost notification or connection loses no data.
+// After a long outage the follower may skip blocks instead, which it reports in [Update.Skipped].
 type Follower struct {
 	chain *Chain
 	cfg   FollowerConfig

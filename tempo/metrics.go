@@ -17,6 +17,7 @@ type metrics struct {
 	requests   *prometheus.CounterVec
 	reconnects prometheus.Counter
 	reorgs     prometheus.Counter
+	skipped    prometheus.Counter
 	node       prometheus.Gauge
 	switches   prometheus.Counter
 
@@ -47,6 +48,10 @@ func newMetrics(registerer prometheus.Registerer, now func() time.Time) *metrics
 		reorgs: factory.NewCounter(prometheus.CounterOpts{
 			Name: "allegro_chain_reorgs_total",
 			Help: "Chain reorganisations that replaced unfinalized blocks.",
+		}),
+		skipped: factory.NewCounter(prometheus.CounterOpts{
+			Name: "allegro_chain_skipped_blocks_total",
+			Help: "Blocks that the peer has not read after an outage, because they were too many or the node had pruned their logs.",
 		}),
 		node: factory.NewGauge(prometheus.GaugeOpts{
 			Name: "allegro_chain_node",

@@ -16,6 +16,9 @@ type Narrowing struct {
 	Senders func(limit int) ([]common.Address, bool)
 	// Tolerated is the number of other outcomes in a block up to which the follower continues to read all of them.
 	Tolerated int
+	// MaxBehind is the largest number of final blocks that the follower reads after an outage, or 0 for any number. If it has
+	// missed more, it continues at the final block: see [Update.Skipped].
+	MaxBehind uint64
 }
 
 // Narrow enables narrowing for a follower with the scope [Readers]. Call it before [Follower.Run]. The caller must then take

@@ -37,15 +37,16 @@ func (f *Follower) poll(ctx context.Context, notified rpcHeader) (*Update, error
 	if known, ok := f.window.hash(final.Number); ok && final.Number <= fork && known != final.Hash {
 		return nil, errReplaced(final.Number)
 	}
-	headers, err := f.readNewHeaders(ctx, fork, latest, final)
+	added, skip, err := f.readOrSkip(ctx, fork, latest, final, now)
 	if err != nil {
 		return nil, err
 	}
-	added, err := f.readBlocks(ctx, headers, fork, final.Number, now)
-	if err != nil {
-		return nil, err
+	var update *Update
+	if skip {
+		update = f.skipTo(fork, final.Header, latest.Number, now)
+	} else {
+		update = f.advance(fork, added, latest.Number, final.Number)
 	}
-	update := f.advance(fork, added, latest.Number, final.Number)
 	if update != nil {
 		update.PoliciesOf = append(update.PoliciesOf, f.chain.source.changedTokens(ctx, f, update.Finalized)...)
 	}
@@ -169,13 +170,17 @@ func (f *Follower) forkPoint(ctx context.Context, latest Header) (uint64, error)
 // nil if there are none.
 func (f *Follower) advance(fork uint64, added []block, latest, final uint64) *Update {
 	cut := f.window.replace(fork, added)
-	head := f.window.head()
-	finalized := f.window.finalize(min(final, head.Number))
+	finalized := f.window.finalize(min(final, f.window.head().Number))
 	if len(cut)+len(added)+len(finalized) == 0 && f.reported {
 		return nil
 	}
-	f.reported = true
+	return f.report(cut, added, finalized, latest)
+}
 
+// report returns the update for the blocks that the window has just lost, gained and finalized.
+func (f *Follower) report(cut, added, finalized []block, latest uint64) *Update {
+	f.reported = true
+	head := f.window.head()
 	update := &Update{
 		Latest: head.Header, LatestSeen: head.seen,
 		Finalized: f.window.finalized().Header, FinalizedSeen: f.window.finalized().seen,

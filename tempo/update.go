@@ -10,8 +10,8 @@ import (
 	"github.com/allegro-p2p/allegro/tempo/tx76"
 )
 
-// Update describes the changes that one poll of a [Follower] found. The updates of a run have no gaps: a block's
-// outcomes are reported once each time that the block becomes canonical.
+// Update describes the changes that one poll of a [Follower] found. A block's outcomes are reported once each
+// time that the block becomes canonical. The updates of a run have no gaps, other than [Update.Skipped].
 type Update struct {
 	// Latest is the newest block that the follower has read, and Finalized the newest of these that the node reports as
 	// final. Finalized.Number never decreases and never exceeds Latest.Number.
@@ -24,6 +24,9 @@ type Update struct {
 	// Behind is the number of blocks that the node has after Latest. It is positive while the Follower catches up after
 	// a start or an outage; Latest and Finalized are then out of date.
 	Behind uint64
+	// Skipped is the number of blocks up to Finalized that the follower has not read, because the node has pruned their logs or
+	// because of [Narrowing.MaxBehind]. Senders and Followed are then empty. The scope [Everybody] never skips blocks.
+	Skipped uint64
 
 	// Reverted is the number of the first block that a reorganisation has replaced since the previous update, or 0. It
 	// is always after the block that was final in that update.
@@ -34,8 +37,8 @@ type Update struct {
 
 	// Outcomes lists the outcomes of the blocks that became canonical with this update, in chain order.
 	Outcomes []tx76.Outcome
-	// Senders is the set of accounts for which Outcomes is complete. It is nil, for all accounts, without [Follower.Narrow].
-	// Otherwise, the outcomes of one transaction are in order only for each sender.
+	// Senders is the set of accounts for which Outcomes is complete. It is nil, for all accounts, without [Follower.Narrow]
+	// and without skipped blocks. Otherwise, the outcomes of one transaction are in order only for each sender.
 	Senders *tx76.Accounts
 
 	// Touched lists, without duplicates, the accounts whose balance in a followed token or whose 2D nonce changed in

@@ -60,6 +60,15 @@ func (w *window) replace(number uint64, blocks []block) (cut []block) {
 	return cut
 }
 
+// skipTo removes the blocks after number, which must not be final, and starts anew at a later final block. It returns the
+// removed blocks, and those that were not final before.
+func (w *window) skipTo(number uint64, final block) (cut, finalized []block) {
+	cut = w.replace(number, []block{final})
+	finalized = w.blocks[w.final+1:]
+	*w = *newWindow(final)
+	return cut, finalized
+}
+
 // finalize marks the blocks up to number as final, and returns those that were not final before.
 func (w *window) finalize(number uint64) []block {
 	if number <= w.finalized().Number {

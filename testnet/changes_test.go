@@ -147,6 +147,8 @@ var changes = map[string]change{
 	"allegro_chain_node_switches_total": {failingOver, chainClient},
 	"allegro_chain_reconnects_total":    {failingOver, chainClient},
 	"allegro_chain_reorgs_total":        {failingOver, chainClient},
+
+	"allegro_chain_skipped_blocks_total": {fallingBehind, chainClient},
 }
 
 // Every series that a role exports must change in some scene. A series that never changes would be a flat line on a

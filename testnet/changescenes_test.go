@@ -59,6 +59,7 @@ const (
 	leaving       scene = "a peer leaves its committee"
 	lying         scene = "a validator sends false data"
 	overloading   scene = "a peer stops responding"
+	fallingBehind scene = "a peer misses many blocks"
 	failingOver   scene = "a backup with different blocks replaces the peer's own node"
 	crowding      scene = "more peers connect than there are slots"
 	bursting      scene = "a wallet pays faster than the validators certify"
@@ -410,8 +411,10 @@ func (w *recorder) failover(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	chain, err := tempo.Dial(t.Context(), first.URL, tempo.Options{Backups: []string{second.URL}, SwitchAfter: time.Nanosecond, Registerer: registry})
 	require.NoError(t, err)
-	follower, err := tempo.NewFollower(chain, tempo.FollowerConfig{PollInterval: 10 * time.Millisecond, MinBackoff: 10 * time.Millisecond})
+	follower, err := tempo.NewFollower(chain, tempo.FollowerConfig{Scope: tempo.Readers, PollInterval: 10 * time.Millisecond, MinBackoff: 10 * time.Millisecond})
 	require.NoError(t, err)
+	const maxBehind = 8
+	follower.Narrow(tempo.Narrowing{MaxBehind: maxBehind})
 	ctx, stop := context.WithCancel(t.Context())
 	updates, done := make(chan tempo.Update), make(chan error, 1)
 	go func() {
@@ -428,6 +431,17 @@ func (w *recorder) failover(t *testing.T) {
 	k.watch(t, chainClient, registry, seriesValues(t, registry))
 	gone.Store(true)
 	require.EqualValues(t, 3, (<-updates).Reverted)
+	k.observe(t)
+
+	k = w.begin(t, fallingBehind)
+	k.watch(t, chainClient, registry, seriesValues(t, registry))
+	for range 4 * maxBehind { // the follower waits in its first update
+		_, err := backup.Mine()
+		require.NoError(t, err)
+	}
+	if (<-updates).Skipped == 0 {
+		require.Positive(t, (<-updates).Skipped)
+	}
 	k.observe(t)
 	stop()
 	require.ErrorIs(t, <-done, context.Canceled)
