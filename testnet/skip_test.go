@@ -61,8 +61,10 @@ func TestWalletSkipsALongOutage(t *testing.T) {
 		waitBlocks(t, ctx, alice, 300)
 		down.Store(false)
 
+		back := time.Now()
 		waitStage(t, ctx, bob, incoming, fastpay.StageFinalized)
 		waitStage(t, ctx, bob, outgoing, fastpay.StageFinalized)
+		require.Less(t, time.Since(back), 3*time.Second) // in virtual time
 		require.GreaterOrEqual(t, metric(t, bob, skippedBlocks, nil), 290.0)
 		everything := orderOf(carol, 1_100)
 		everything.Parents = client.Parents{} // it needs the balance that Bob reads again

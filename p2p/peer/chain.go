@@ -37,10 +37,13 @@ type Follower struct {
 // outflowWait is how long a reverted payment may delay a block, about Tempo's block time. The replica runs longer searches.
 const outflowWait = 500 * time.Millisecond
 
+// maxPollBackoff is the longest pause between two polls of a node that fails. A healthy node is polled four times as often.
+const maxPollBackoff = 2 * time.Second
+
 func (p *Peer) newFollower() (*Follower, error) {
 	cfg := tempo.FollowerConfig{
 		Finality: tempo.Tag(p.File.Chain.Finality), Jitter: p.Jitter("chain"),
-		Scope: tempo.Readers, NonceKeys: p.Rules.NonceKeys, Holds: p.holds, OutflowWait: outflowWait,
+		Scope: tempo.Readers, NonceKeys: p.Rules.NonceKeys, Holds: p.holds, OutflowWait: outflowWait, MaxBackoff: maxPollBackoff,
 	}
 	for _, a := range p.File.Assets {
 		cfg.Tokens = append(cfg.Tokens, common.Address(a.Address))
