@@ -123,6 +123,7 @@ func (c *Client) sign(ctx context.Context, w *accountSigner, o Order, key *commo
 	}
 	defer func() { <-w.lock }()
 	if !c.guard.ready(o.From) {
+		c.node.Redial() // the network may be back
 		// An invalid order need not wait for the history. A temporary refusal may be due to a payment or a committee that the
 		// wallet has missed.
 		if _, _, err := c.plan(ctx, w, o); err != nil && (!errors.Is(err, fastpay.TemporaryUnavailable) || ctx.Err() != nil) {

@@ -33,6 +33,7 @@ type target struct {
 	addrs       []ma.Multiaddr
 	wake        wake.Signal  // notified when the peer's state changes
 	lastMessage atomic.Int64 // in Unix nanoseconds
+	urgent      atomic.Bool  // set by [Node.Redial]
 
 	mu     sync.Mutex
 	failed error // error of the last attempt; nil after a success
@@ -226,16 +227,21 @@ func (d *dialer) fail(id PeerID, err error) {
 // maintain dials a target while it is disconnected and monitors it while it is connected, until ctx ends.
 func (d *dialer) maintain(ctx context.Context, t *target) {
 	var (
-		next  time.Time     // earliest time of the next dial
-		delay time.Duration // current backoff
+		next    time.Time     // time of the next dial
+		soonest time.Time     // replaces next if the dial is urgent
+		delay   time.Duration // current backoff
 	)
 	for ctx.Err() == nil {
 		if d.roster.isGreeted(t.id) {
 			t.setResult(nil)
 			// The backoff runs during the connection, so only one that ends quickly is not replaced at once.
 			delay, next = 0, time.Now().Add(d.withJitter(d.limits.RedialMin))
+			soonest = next
 			d.monitor(ctx, t)
 			continue
+		}
+		if t.urgent.Swap(false) {
+			next = soonest
 		}
 		wait := time.Until(next)
 		if _, left, refused := d.roster.banOf(t.id); refused {
@@ -255,7 +261,16 @@ func (d *dialer) maintain(ctx context.Context, t *target) {
 		}
 		d.changed()
 		delay = min(max(2*delay, d.limits.RedialMin), d.limits.RedialMax)
-		next = time.Now().Add(d.withJitter(delay))
+		next, soonest = time.Now().Add(d.withJitter(delay)), time.Now().Add(d.limits.RedialMin/2)
+	}
+}
+
+// Redial makes the node dial its disconnected validators and configured peers without waiting for their backoff. Call it when
+// a user is waiting for them. However often it is called, dials of one peer are at least half of [Limits.RedialMin] apart.
+func (n *Node) Redial() {
+	for _, t := range n.dialer.list() {
+		t.urgent.Store(true)
+		t.wake.Notify()
 	}
 }
 

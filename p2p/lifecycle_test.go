@@ -179,6 +179,20 @@ func TestRedialAfterALostConnection(t *testing.T) {
 	})
 }
 
+// Redial shortens the backoff, but a caller cannot make the node dial without a pause.
+func TestRedialIsLimited(t *testing.T) {
+	simulate(t, 1, func(s *simulation) {
+		const timeout, period = 100 * time.Millisecond, 6 * time.Second
+		client := s.start("c0", -1, func(cfg *p2p.Config) { cfg.Limits.DialTimeout = timeout })
+		time.Sleep(time.Minute)
+		before := client.count("allegro_dials_total")
+		for began := time.Now(); time.Since(began) < period; time.Sleep(10 * time.Millisecond) {
+			client.Redial()
+		}
+		require.InDelta(s, float64(period/(timeout+time.Second/2)), client.count("allegro_dials_total")-before, 1)
+	})
+}
+
 // A peer that answers no pings stays connected while it sends messages, and is disconnected once it stops.
 func TestSlowPings(t *testing.T) {
 	simulate(t, 2, func(s *simulation) {
