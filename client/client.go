@@ -243,11 +243,11 @@ func (c *Client) followChain(ctx context.Context) error {
 		}
 		peer.Advance(c.replica, u)
 		c.planner.Follow(fastpay.Block(u.Finalized), u.Progress(), u.FinalizedSeen)
-		c.settler.blocks.Notify()
 		if c.transfers != nil {
 			c.transfers.hints.add(&u)
 		}
 		c.behind.Store(new(u.Behind))
+		c.settler.blocks.Notify()
 		return c.refunds.storeOutcomes()
 	})
 }

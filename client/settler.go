@@ -73,7 +73,7 @@ type laneProgress struct {
 
 // laneDelay describes how long a lateLane has waited.
 type laneDelay struct {
-	blocks   uint64        // since its nonce changed
+	blocks   uint64        // since its nonce changed; 0 while the wallet catches up with the chain
 	waited   time.Duration // by its oldest payment
 	pressing bool          // a third of the time to the deadline has passed
 }
@@ -255,10 +255,11 @@ func (s *settler) track(waiting map[common.Hash]lateLane, height uint64) {
 func (s *settler) delayOf(b *fastpay.Board, lane lateLane, now time.Time) laneDelay {
 	latest, waited := b.Latest(), now.Sub(lane.since)
 	deadline, _ := b.Deadline(lane.payments[0].ID())
-	return laneDelay{
-		blocks: latest.Number - min(latest.Number, s.lanes[lane.id()].since), waited: waited,
-		pressing: 2*waited >= time.Duration(int64(deadline)-int64(latest.Time))*time.Second,
+	d := laneDelay{waited: waited, pressing: 2*waited >= time.Duration(int64(deadline)-int64(latest.Time))*time.Second}
+	if behind := s.c.behind.Load(); behind != nil && *behind == 0 { // unread blocks may have changed the nonce
+		d.blocks = latest.Number - min(latest.Number, s.lanes[lane.id()].since)
 	}
+	return d
 }
 
 // settle pays for the settlement of lanes. A failure is retried after the next block.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allegro-p2p/allegro/client"
+	"github.com/allegro-p2p/allegro/client/acceptance"
 	"github.com/allegro-p2p/allegro/fastpay"
 	"github.com/allegro-p2p/allegro/p2p/health"
 	"github.com/allegro-p2p/allegro/p2p/netfile"
@@ -19,6 +20,7 @@ import (
 	"github.com/allegro-p2p/allegro/testnet"
 	"github.com/ethereum/go-ethereum/crypto"
 	"github.com/ethereum/go-ethereum/rpc"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
 
@@ -28,7 +30,7 @@ const skippedBlocks = "allegro_chain_skipped_blocks_total"
 func loseNodes(cfg *testnet.Config, down *atomic.Bool, names ...string) {
 	cfg.Aggregators, cfg.BlockTime = 0, 100*time.Millisecond
 	cfg.DialEmbedded = func(name string, chain *devchain.Chain, options tempo.Options) *tempo.Chain {
-		node := chain.Handler()
+		node := delayed(chain.Handler(), 10*time.Millisecond)
 		return tempo.NewInProcess(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if down.Load() && slices.Contains(names, name) {
 				http.Error(w, "no route to the node", http.StatusBadGateway)
@@ -73,6 +75,36 @@ func TestWalletSkipsALongOutage(t *testing.T) {
 		waitStage(t, ctx, v.Peer("dave"), id, fastpay.StageFinalized)
 		require.ElementsMatch(t, []uint64{1 * testnet.Dollar, 10 * testnet.Dollar, 7 * testnet.Dollar}, orderAmounts(t, ctx, bob))
 		require.Zero(t, v.total(t, skippedBlocks, nil))
+	})
+}
+
+// A shop accepts a payment while its node is down. The first blocks that it reads afterwards do not contain the payment, which
+// is no reason to pay for its settlement.
+func TestPayeeIsIdleWhileItCatchesUp(t *testing.T) {
+	t.Parallel()
+	forLanes(t, func(t *testing.T, ctx context.Context, lane netfile.Lane) {
+		var down atomic.Bool
+		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
+			loseNodes(cfg, &down, "bob")
+			cfg.Lane, cfg.BlockTime = lane, time.Second
+			cfg.EditClient = func(_ string, c *client.Config) { c.Policy = acceptance.Policy{{At: fastpay.StageCertified}} }
+		})
+		defer v.close(t)
+		alice, bob := v.Peer("alice"), v.Peer("bob")
+		waitStage(t, ctx, bob, pay(t, ctx, alice, bob, 1), fastpay.StageFinalized)
+
+		down.Store(true)
+		waitBlocks(t, ctx, alice, 100)
+		id := pay(t, ctx, alice, bob, 1)
+		require.True(t, acceptsWithin(t, bob, id, time.Second))
+		waitBlocks(t, ctx, alice, 70)
+		down.Store(false)
+
+		waitStage(t, ctx, bob, id, fastpay.StageFinalized)
+		waitBlocks(t, ctx, bob, 5)
+		require.Zero(t, metric(t, bob, skippedBlocks, nil))
+		require.Zero(t, metric(t, bob, metricPushed, nil)+metric(t, bob, metricSelfFees, nil))
+		require.Zero(t, metric(t, bob, "allegro_chain_rpc_requests_total", prometheus.Labels{"method": "eth_sendRawTransaction"}))
 	})
 }
 
