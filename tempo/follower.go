@@ -74,8 +74,8 @@ type FollowerConfig struct {
 	MinBackoff, MaxBackoff time.Duration
 
 	// MaxRange is the largest number of blocks that one poll reads and reports while catching up. The actual number is
-	// halved after each failure, in case the responses were too large, and grows after each success. The default is 32:
-	// the logs of 32 blocks with 500 payments each are about 20 MB of JSON, just below the nodes' limit for a batch
+	// halved after each failure to read them, in case the responses were too large, and grows after each success. The default
+	// is 32: the logs of 32 blocks with 500 payments each are about 20 MB of JSON, just below the nodes' limit for a batch
 	// response.
 	MaxRange int
 
@@ -199,8 +199,6 @@ func (f *Follower) follow(ctx context.Context, handle func(Update) error, heads 
 			if !errors.Is(err, ErrUnavailable) || pause.failures >= maxReorgRetries {
 				f.pollFailed(err)
 			}
-			f.span = max(1, f.span/2)
-			f.fastGrowthLimit = f.span
 			wait = pause.next()
 		default:
 			f.pollSucceeded()

@@ -544,6 +544,24 @@ func TestFollowerHalvesItsSteps(t *testing.T) {
 	})
 }
 
+// A node that answers nothing gives no reason to read fewer blocks at once.
+func TestOutageKeepsTheRange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFakeNode(t)
+		f := follow(t, n, FollowerConfig{})
+		settle()
+		n.down(true)
+		settle()
+		n.extendBy(2 * defaultMaxRange)
+		before := f.count()
+		n.down(false)
+		settle()
+		f.requireAt(n, 1)
+		require.Equal(t, before+2, f.count())
+		f.stop()
+	})
+}
+
 // While finality stalls, the follower holds a limited number of unfinalized blocks, and loses none when finality
 // resumes.
 func TestFollowerFinalityStalls(t *testing.T) {

@@ -39,6 +39,8 @@ func (f *Follower) poll(ctx context.Context, notified rpcHeader) (*Update, error
 	}
 	added, skip, err := f.readOrSkip(ctx, fork, latest, final, now)
 	if err != nil {
+		f.span = max(1, f.span/2) // the responses may have been too large
+		f.fastGrowthLimit = f.span
 		return nil, err
 	}
 	var update *Update
