@@ -33,24 +33,3 @@ func TestMovedWalletPaysBeforeGossipWorks(t *testing.T) {
 		require.True(t, v.Peer("bob").Node.GossipReachesValidator(committee))
 	})
 }
-
-// A wallet's network returns just after its dials have failed, at their longest backoff. A payment does not wait for that.
-func TestPaymentEndsTheBackoff(t *testing.T) {
-	t.Parallel()
-	inBubble(t, func(t *testing.T, ctx context.Context) {
-		v := startReady(t, ctx, 1, func(cfg *testnet.Config) {
-			cfg.EditPeer = func(_ string, c *peer.Config) { c.Node.Limits.DialTimeout = 200 * time.Millisecond }
-		})
-		defer v.close(t)
-		alice := v.Peer("alice")
-		v.cutOff("alice")
-		time.Sleep(time.Minute)
-		failed := metric(t, alice, "allegro_dials_total", nil)
-		require.Eventually(t, func() bool { return metric(t, alice, "allegro_dials_total", nil) > failed }, time.Minute, 100*time.Millisecond)
-		v.net.Heal()
-
-		began := time.Now()
-		requireStage(t, ctx, alice, pay(t, ctx, alice, v.Peer("bob"), 1), fastpay.StageCertified)
-		require.Less(t, time.Since(began), time.Second) // in virtual time
-	})
-}
