@@ -134,11 +134,13 @@ func (w *world) fetchTime(p *payment) time.Duration {
 
 // isAcceptable reports whether a payee has had no reason to wait with a certified payment until a time.
 func (w *world) isAcceptable(p *payment, payee *host, until time.Time) bool {
+	final := until.Add(-time.Duration(w.finalityLag) * w.blockTime)
 	hinders := func(a *payment) bool {
 		pending := w.pendingAt(p.seen.Add(-w.viewLag()))(a)
 		mayBeNeededCredit := pending && !w.inVault() && a.Sender != p.Sender
 		expiresSoon := pending && timeOf(a.ValidBefore).Sub(until) <= w.leastMargin(payee.wallet.policy, p)
-		return mayBeNeededCredit || expiresSoon || w.chain.executed[a.id] == nil
+		mayLeave := pending && w.chain.periods(a.Sender, exiting).cover(final, final) // validators may have voted at an older block
+		return mayBeNeededCredit || expiresSoon || mayLeave || w.chain.executed[a.id] == nil
 	}
 	return payee.wallet.policy == "certified" && payee.reliable(p.seen, until) && w.isHonestPayment(p) &&
 		!w.inSubBlocks() && w.wealthy() && !w.has(kindEmptied) && !w.mayBeVoid(p) && !w.mayLackHistory(payee) &&
