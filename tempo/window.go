@@ -60,8 +60,8 @@ func (w *window) replace(number uint64, blocks []block) (cut []block) {
 	return cut
 }
 
-// skipTo removes the blocks after number, which must not be final, and starts anew at a later final block. It returns the
-// removed blocks, and those that were not final before.
+// skipTo removes the blocks after number, which must not be final, and restarts the window at a later final block. It
+// returns the removed blocks, and those that were not final before.
 func (w *window) skipTo(number uint64, final block) (cut, finalized []block) {
 	cut = w.replace(number, []block{final})
 	finalized = w.blocks[w.final+1:]
